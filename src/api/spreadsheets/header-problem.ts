@@ -7,7 +7,11 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import { mayMeanCurrency } from "./cells/numbers.ts";
 import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
-import { isDeliveredHeading, isPlainAmountHeading } from "./columns/delivery-columns.ts";
+import {
+  isBareArrivalHeading,
+  isDeliveredHeading,
+  isPlainAmountHeading,
+} from "./columns/delivery-columns.ts";
 import { headingRemarks } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
 import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
@@ -67,17 +71,24 @@ export function headerProblem(
   return undefined;
 }
 
-/** Refuses a delivery without quantities, and one whose quantities seem to be the stock, which adding would double. */
+/** Refuses a delivery whose quantities are missing or ambiguous, or seem to be the stock, which adding would double. */
 export function deliveryHeaderProblem(
   { line, columns, headings, stores, shop }: TableHeader,
   namedColumns: UserColumnMapping,
 ): FileProblem | undefined {
   const read = [headings[columns.get("quantity") ?? -1] ?? [], stores.map(({ heading }) => heading)].flat();
-  const advice = `Name the column of the delivered units "received". You can also choose it with ${columnFlag("quantity")}.`;
+  const advice = `Name the column of the delivered units "qty received". You can also choose it with ${columnFlag("quantity")}.`;
   if (read.length === 0)
     return { line, problem: `None of ${listHeadings(headings)} was recognized as the quantity. ${advice}` };
-  if (namedColumns.has("quantity") || read.some(isDeliveredHeading)) return undefined;
+  if (namedColumns.has("quantity")) return undefined;
   const isExport = shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
+  const [bare, rivals] = [read.find(isBareArrivalHeading), headings.filter(isPlainAmountHeading)];
+  if (bare !== undefined && rivals.length > 0 && !isExport)
+    return {
+      line,
+      problem: `The column ${JSON.stringify(bare)} beside ${listHeadings(rivals)} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${columnFlag("quantity", bare)}.`,
+    };
+  if (read.some(isDeliveredHeading)) return undefined;
   const stocks = read.filter((heading) => isExport || !isPlainAmountHeading(heading));
   const problem = `The file seems to have the whole stock under ${listHeadings(stocks)}, and a delivery would add it again. ${advice}`;
   return stocks.length > 0 ? { line, problem } : undefined;

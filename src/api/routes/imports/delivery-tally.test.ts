@@ -62,7 +62,7 @@ test("a refused delivery adds nothing, and leaves its name free", async (t) => {
     ["name,qty\nHat,1", /Say where its units arrived/],
     ["name,qty,location\nHat,1,nroth", /Did you mean "north"/],
     ["name,sku,qty\nMug,MUG-2,1", /has the sku "MUG-1"/],
-    ["sku,qty,received\nMUG-1,12,", /has no units/],
+    ["sku,qty,qty received\nMUG-1,12,", /has no units/],
     ["sku,shipped,received\nMUG-1,12,11", /Choose with/],
     ["sku,received (cases)\nMUG-1,1", /may change what its numbers mean/],
     ["sku,ordered\nMUG-1,12", /recognized as the quantity/],
@@ -89,9 +89,24 @@ test("a delivery changes only the stock, and finds variants by their options", a
     quantity: item.quantity + (added[item.name] ?? 0),
   }));
   const rows = ["Tee,S,2", "Tee,M,4", "Tee,S,3", "Mug,,1"].map((row) => `${row},50,0.123,no,theirs,A7`);
-  const headings = "name,size,received,quantity,price (JPY),active,description,location";
+  const headings = "name,size,qty received,quantity,price (JPY),active,description,location";
   await importSuccessfully(world, [headings, ...rows].join("\n"), "?delivery=A");
   assert.deepEqual(await allItems(world), expected);
+});
+
+test("a delivery asks before it reads a heading that may mean a date or a tick instead of the quantity", async (t) => {
+  const { world, stockOf } = await openMugShop(t);
+  for (const heading of ["Received", "Delivered", "Shipped", "Geliefert"]) {
+    const message = await importErrorMessage(world, `SKU,Qty,${heading}\nMUG-1,12,1`, "?delivery=A");
+    assert.match(message, new RegExp(`beside "Qty" may have dates.*--column .*${heading}`));
+    assert.doesNotMatch(userFacingErrorMessage({ message }), /--column/);
+  }
+  const file = "SKU,Qty,Received\nMUG-1,12,1";
+  await importSuccessfully(world, file, "?delivery=A&column=quantity=Qty");
+  assert.equal(await stockOf(), 512);
+  await importSuccessfully(world, file, "?delivery=B&column=quantity=Received");
+  await importSuccessfully(world, "SKU,On hand,Received\nMUG-1,513,2", "?delivery=C");
+  assert.equal(await stockOf(), 515);
 });
 
 test("a repetition is recognized after its items have changed, and says what was skipped", async (t) => {

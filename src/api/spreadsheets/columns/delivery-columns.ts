@@ -7,10 +7,15 @@ const amount = "(?:qty|quantity|units|pcs|menge|anzahl|stück|qté|quantité|can
 const arrived =
   "(?:received|rcvd|recd|delivered|shipped|geliefert|erhalten|wareneingang|zugang|reçu|livré|recibid|entregad|ricevut|ontvangen|geleverd)[aeo]?s?";
 const deliveredPattern = new RegExp(`^(?:${amount}?${arrived}${amount}?|(?:delivery|liefer)${amount})$`);
+const bareArrivalPattern = new RegExp(`^${arrived}$`);
 const plainAmountPattern = new RegExp(`^(?:total|item|numberof|noof)?(?:${amount}|quantidade|antal)$`);
 
 /** Whether a heading, such as `Qty Received`, says that its units have arrived. */
 export const isDeliveredHeading = (heading: string): boolean => deliveredPattern.test(headingKey(heading));
+
+/** Whether a heading, such as `Received`, names no amount. Its column may then have dates or ticks. */
+export const isBareArrivalHeading = (heading: string): boolean =>
+  bareArrivalPattern.test(headingKey(heading));
 
 /** Whether a heading, such as `Qty` or `quantity @ north`, fits a delivery as well as a count. */
 export const isPlainAmountHeading = (heading: string): boolean =>
