@@ -121,11 +121,11 @@ function recordPayment(
   state: OrderState,
   paid: PaymentWay | undefined,
   { reference, digest, droppedSharer }: PaymentId,
+  customer: string | undefined,
 ): OrderState {
-  const { number: order, customer } = state.order;
   return recordEvent(transaction, state, {
     kind: "payment-changed",
-    order,
+    order: state.order.number,
     texts: {
       ...erasureFieldsFor(transaction, customer),
       ...(reference !== undefined && !isErased(state) && { reference }),
@@ -141,8 +141,11 @@ function correctHeirs(transaction: Transaction, states: readonly OrderState[], c
   for (const state of states) {
     if (state.order.details?.exchange?.of !== corrected.order.number) continue;
     const [way, id] = [paymentWay(state, corrected), inheritedId(state, corrected)];
+    // An erasure removes all texts at a position, so these events may name only one customer. An heir that gets the
+    // reference has the same customer.
+    const customer = id.reference === undefined ? undefined : state.order.customer;
     if (way !== "provider" && id.digest !== currentDigest(state))
-      correctHeirs(transaction, states, recordPayment(transaction, state, way, id));
+      correctHeirs(transaction, states, recordPayment(transaction, state, way, id, customer));
   }
 }
 
@@ -196,7 +199,7 @@ const setPayment = command({
       id.digest === currentDigest(named) &&
       droppedSharer === droppedSharerOf(named);
     if (!isRedundant || transaction.actor?.note !== undefined) {
-      correctHeirs(transaction, states, recordPayment(transaction, named, way, id));
+      correctHeirs(transaction, states, recordPayment(transaction, named, way, id, named.order.customer));
       recordChange(transaction, payoutPrompted, { orders: [order, ...sharers] });
     }
     return replyWith(transaction, request);

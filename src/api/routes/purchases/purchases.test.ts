@@ -262,6 +262,16 @@ describe("purchases", { concurrency: true }, () => {
     await pays(0, "reopened 0", [20]);
   });
 
+  test("erasing the customer of an exchange leaves the corrected payment of the first buyer", async (t) => {
+    const { ok, buy, exchange, state, pays } = await openShop(t, { q: 64 });
+    await buy("Teapot", "p");
+    await exchange(0, "Cup", { customer: "bob", reference: "p" });
+    await state(0, "provider", "q");
+    await ok("POST /customers/forget", { customer: "bob" });
+    assert.deepEqual((await ok("GET /orders/0/purchase")).references, ["q"]);
+    await pays(0, "settled 0", [46]);
+  });
+
   test("open refunds are named before an erasure, and stay listed after it", async (t) => {
     const { ok, buy, cancel, settle, pays, lists, transfer } = await openShop(t, { a: 64, b: 64, c: 64 });
     for (const reference of ["a", "b", "c"]) await cancel((await buy("Teapot", reference)).number);
