@@ -18,7 +18,7 @@ import {
   personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
-import { isErased, referenceDigest } from "../../market/changes/order-payment.ts";
+import { referenceDigest } from "../../market/changes/order-payment.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import {
@@ -65,7 +65,8 @@ export function forgetCustomer(
     const state = loadOrderState(transaction, number);
     if (state === undefined || !isTheirs(state.order)) continue;
     const { order } = state;
-    if (customerRules.of(market).keepsPaymentDigests && !isErased(state)) {
+    // Every erasure is recorded, because an erased order can receive new texts. Only the first finds a reference.
+    if (customerRules.of(market).keepsPaymentDigests) {
       const digest = order.reference !== undefined && { digest: referenceDigest(order.reference) };
       recordEvent(transaction, state, { kind: "payment-erased", order: number, ...digest });
     }

@@ -65,3 +65,16 @@ test("a malformed request to erase a customer gets 400 with a message that names
     assert.match(answer.body.error?.message ?? "", message);
   }
 });
+
+test("each erasure that removes texts of an order raises its revision", async (t) => {
+  const { add, ok, world } = await shopFor(t);
+  await add("Teapot", { priceMinor: 64, quantity: 5 });
+  await ok("POST /orders", { name: "Teapot", quantity: 1, customer: "ann", reference: "p" });
+  await ok("POST /customers/forget", { customer: "ann" });
+  const { revision } = await ok("PATCH /orders/0", { metadata: { address: "Elm Street" } });
+  // The repetition finds no texts.
+  for (let i = 0; i < 2; i++) await ok("POST /customers/forget", { order: 0 });
+  assert.partialDeepStrictEqual((await world.post("/orders/0/cancel", { ifRevision: revision })).body, {
+    error: { reason: "order-changed", revision: revision + 1, changes: ["customer-erased"] },
+  });
+});
