@@ -181,7 +181,7 @@ export function appendOnlyWriters(
               event.at,
               replacement.refundMinor + (freed?.refundMinor ?? 0) - (withdrawn?.refundMinor ?? 0),
             );
-          } else fulfillments.touch(event.order);
+          } else if (event.kind !== "payment-erased") fulfillments.touch(event.order);
         }
       },
       end() {

@@ -45,7 +45,7 @@ export function paymentFinder(database: Database.Database) {
   const sources = [
     numbersIn("cancellations"),
     numbersIn("returns"),
-    numbersIn("payment_events"),
+    numbersIn("payment_events", "position NOT IN (SELECT position FROM erasures)"),
     refundFinder(database, "all"),
   ];
   const referenced = [

@@ -3,6 +3,7 @@
  * error, which the caller reports as damage (see `reader-worker.ts`).
  */
 
+import { isDeepStrictEqual } from "node:util";
 import type Database from "better-sqlite3";
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
@@ -22,6 +23,7 @@ import { changesAsOf, returnsIn, withLaterChanges } from "../../../market/change
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { MarketState } from "../../../market/state/state.ts";
 import { buildTableFields } from "../../../market/state/state.ts";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Table } from "../../../market/tables/table.ts";
 import type { Counters } from "../../../market/values/counters.ts";
@@ -226,6 +228,30 @@ export function* readErasuresAfter(database: Database.Database, position: number
 
 const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
 
+/** How many decoded erasures a loader keeps. Beyond that, it forgets them all. */
+const cachedErasuresMax = 64;
+
+/**
+ * Returns a function that decodes the order events in a journal row. It caches erasures, because up to 500 orders share
+ * such a row. It compares the stored text too, since a failed copy of the state may have had another row there.
+ */
+function orderEventDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
+  const erasures = new Map<
+    number,
+    { readonly row: JournalColumns; readonly events: readonly OrderEvent[] }
+  >();
+  return (row) => {
+    const cached = erasures.get(row.position);
+    if (cached !== undefined && isDeepStrictEqual(cached.row, row)) return cached.events;
+    const events = orderEventsIn([journalFromColumns(row)]);
+    if (events.length > 1 && events[0]?.kind === "payment-erased") {
+      if (erasures.size === cachedErasuresMax) erasures.clear();
+      erasures.set(row.position, { row, events });
+    }
+    return events;
+  };
+}
+
 /** Returns a function that adds an order's returns and events to its state. */
 export function orderChangesLoader(database: Database.Database): (state: OrderState) => OrderState {
   const select = database.prepare(
@@ -234,10 +260,13 @@ export function orderChangesLoader(database: Database.Database): (state: OrderSt
   const selectEvents = database.prepare(
     "SELECT journal.* FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
   );
+  const eventsIn = orderEventDecoder();
   return (state) => {
     const rows = (select.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    const journal = (selectEvents.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    const events = orderEventsIn(journal).filter(({ order }) => order === state.order.number);
+    const journal = selectEvents.all(state.order.number) as JournalColumns[];
+    const events = journal.flatMap((row) =>
+      eventsIn(row).filter(({ order }) => order === state.order.number),
+    );
     return withLaterChanges(state, { returns: returnsIn(rows), events });
   };
 }

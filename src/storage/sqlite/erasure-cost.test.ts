@@ -1,0 +1,66 @@
+/** One journal row has the events of all orders of an erasure. That must not make each of these orders costly. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.test-support.ts";
+import { type Command, latestRules } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { logIndex, orderNumber, term } from "../../lib/units.ts";
+import { referenceDigest } from "../../market/changes/order-payment.ts";
+import { paymentFinder } from "./indexes/payment-index.ts";
+import { Scratch } from "./scratch.test-support.ts";
+import { orderChangesLoader } from "./tables/tables.ts";
+
+test("erased orders cause no repeated work", async (t) => {
+  const scratch = new Scratch();
+  scratch.begin();
+  t.after(() => scratch.end());
+  const numbers = [0, 1, 2, 3, 4, 5].map(orderNumber);
+  const commands: readonly Command[] = [
+    { kind: "found", rules: latestRules, definition: goods },
+    {
+      kind: "edit-item",
+      id: idempotencyKeyId(9),
+      item: { kind: "name", name: "Lamp" },
+      terms: { requiresShipping: true },
+    },
+    ...numbers.map((i) => ({
+      ...order(idempotencyKeyId(i), "buy", named("Lamp", 1)),
+      customer: `c${i % 2}`,
+      reference: `p${i}`,
+    })),
+    ...["c0", "c1"].map(
+      (customer): Command => ({ kind: "forget-customer", customer, orders: numbers, changes: [] }),
+    ),
+  ];
+  const [shop, store] = [new Shop(), await scratch.open()];
+  for (const [i, command] of commands.entries()) {
+    if (command.kind === "forget-customer") await store.flush();
+    store.append(logIndex(i + 1), term(1), shop.run([command]).rows);
+  }
+  const states = await store.ordersNumbered(numbers);
+  await store.close();
+  const database = new Database(scratch.file);
+
+  await t.test("each erasure is decoded once, even if their orders alternate", ({ mock }) => {
+    const [load, parse] = [orderChangesLoader(database), mock.method(JSON, "parse")];
+    assert.partialDeepStrictEqual(
+      states.map(
+        (state) => load({ order: present(state, "an order").order, cancellation: undefined }).events,
+      ),
+      numbers.map((order) => [{ order, digest: referenceDigest(`p${order}`) }]),
+    );
+    assert.equal(parse.mock.callCount(), 2);
+  });
+  await t.test("their fulfillment is not computed again", () => {
+    const changed = database.prepare("SELECT changed FROM order_fulfillment").pluck().all();
+    assert.deepEqual(
+      changed,
+      numbers.map(() => null),
+    );
+  });
+  await t.test("the search for open money skips them", () => {
+    assert.deepEqual([...paymentFinder(database).withMoneyChange(-1, 9)], []);
+  });
+  database.close();
+});
