@@ -27,6 +27,7 @@ import {
 } from "../market/changes/order-amounts.ts";
 import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
 import { countUnits, hasReturnedUnits, unitsByLine } from "../market/changes/order-units.ts";
+import { numbersOf } from "../market/changes/purchase.ts";
 import { RefundAllocator } from "../market/changes/refund-allocator.ts";
 import { erasedReference } from "../market/changes/shown-order.ts";
 import type { Market } from "../market/state/market.ts";
@@ -38,7 +39,7 @@ import type { OrderState } from "../market/tables/rows.ts";
 import { allocationsSince, balancesSince, connectorsSince } from "../market/versions.ts";
 
 /** The groups of changes that `restore --undo` accepts. */
-export const changeGroups = ["cancellations", "returns", "refunds", "fulfillments"] as const;
+export const changeGroups = ["cancellations", "returns", "refunds", "payments", "fulfillments"] as const;
 export type ChangeGroup = (typeof changeGroups)[number];
 
 /**
@@ -71,9 +72,12 @@ interface CarryOverContext {
   readonly market: Market;
   readonly state: OrderState;
   /** The orders of its purchase in the restored market. */
-  readonly purchase: readonly OrderNumber[];
+  readonly purchase: readonly OrderState[];
   /** The order in the market that recorded the change. */
   readonly source: OrderState;
+  /** The orders of its purchase, and the position of the change, in that market. */
+  readonly sourcePurchase: readonly OrderState[];
+  readonly sourcePosition: Position;
   /** All changes that the original command recorded, including the one that is being copied. */
   readonly changes: readonly AnyChange[];
   /**
@@ -104,20 +108,24 @@ interface CarryOverHandler<Change> {
   copy(change: Change, context: CarryOverContext): CopiedCommand;
 }
 
+const erasureCount = (state: OrderState): number => eventsOfKind(state, "payment-erased").length;
+
 /**
  * Returns an event's personal texts, such as a tracking text, or undefined if the restored market has erased the
- * customer.
+ * customer. Texts without a customer are dropped if the restored order has an erasure that its `source` lacks.
  */
 export const textsUnlessErased = <Texts extends PersonalRow>(
   texts: Texts | undefined,
-  { order }: OrderState,
-) => (texts?.customer === order.customer ? texts : undefined);
+  state: OrderState,
+  source: OrderState,
+): Texts | undefined =>
+  texts?.customer === state.order.customer && erasureCount(state) <= erasureCount(source) ? texts : undefined;
 
 const hasUnits = ({ quantity }: { readonly quantity: number }): boolean => quantity > 0;
 
 function copyFulfillment(
   change: RecordedEvent<"order-fulfilled">,
-  { market, state }: CarryOverContext,
+  { market, state, source }: CarryOverContext,
 ): CopiedCommand {
   const units = unitsByLine(state);
   const fitting = change.lines.map(({ line, quantity }) => ({
@@ -126,7 +134,7 @@ function copyFulfillment(
   }));
   const lines = fitting.filter(hasUnits);
   if (lines.length === 0) return { isExact: false };
-  const tracking = textsUnlessErased(change.texts, state)?.tracking;
+  const tracking = textsUnlessErased(change.texts, state, source)?.tracking;
   // Keep the parcel's original locations only if they have enough stock, which the restore may have reduced by
   // undoing a delivery. Otherwise ship from the locations where the order's units are committed.
   const location = change.location && findLocation(market, change.location)?.name;
@@ -167,10 +175,10 @@ function copyFulfillmentUndo(
 
 function copyTracking(
   { order, texts }: RecordedEvent<"tracking-changed">,
-  { state, target }: CarryOverContext,
+  { state, source, target }: CarryOverContext,
 ): CopiedCommand {
   const shipped = eventsOfKind(state, "order-fulfilled").find(({ position }) => position === target);
-  const tracking = textsUnlessErased(texts, state)?.tracking;
+  const tracking = textsUnlessErased(texts, state, source)?.tracking;
   return {
     command: shipped && {
       kind: "change-tracking",
@@ -203,7 +211,7 @@ function restoredRefund(refundId: number, { state, source, target }: CarryOverCo
 }
 
 function copyCorrection(change: RecordedEvent<"refund-corrected">, context: CarryOverContext): CopiedCommand {
-  const [{ order, of, line, replacement, freed }, { state }] = [change, context];
+  const [{ order, of, line, replacement, freed }, { state, source }] = [change, context];
   const old = restoredRefund(change.refundId, context);
   if (old === undefined) return { isExact: false };
   const [{ refundId }, before] = [old, refundSteps(state)];
@@ -212,7 +220,7 @@ function copyCorrection(change: RecordedEvent<"refund-corrected">, context: Carr
     replacement.refundMinor,
     refundableAmount(state) + (stands ? old.refundMinor : 0),
   );
-  const reference = textsUnlessErased(change.texts, state)?.reference;
+  const reference = textsUnlessErased(change.texts, state, source)?.reference;
   const part = line === undefined ? { of: of ?? ("order" as const) } : { line };
   // What a correction frees is decided again, from the refunds before it.
   const steps: BalanceStep[] = [...before];
@@ -240,11 +248,15 @@ function copyCorrection(change: RecordedEvent<"refund-corrected">, context: Carr
   };
 }
 
-function copyRefund(change: RecordedEvent<"order-refunded">, { state }: CarryOverContext): CopiedCommand {
+function copyRefund(
+  change: RecordedEvent<"order-refunded">,
+  { state, source }: CarryOverContext,
+): CopiedCommand {
   const refundMinor = Math.min(change.refundMinor, refundableAmount(state));
   const isExact = refundMinor === change.refundMinor;
   if (refundMinor === 0 && !isExact) return { isExact };
-  const reference = change.texts && (textsUnlessErased(change.texts, state)?.reference ?? erasedReference);
+  const reference =
+    change.texts && (textsUnlessErased(change.texts, state, source)?.reference ?? erasedReference);
   const { order, of, line } = change;
   const purpose = { ...(of && { of }), ...(line !== undefined && { line }) };
   return {
@@ -367,15 +379,15 @@ function copyCancellation(
 /** The command passes the reference on to the order's heirs again. */
 function copyPayment(
   { order, paid, texts, digest, droppedSharer }: RecordedEvent<"payment-changed">,
-  { state, purchase }: CarryOverContext,
+  { state, source, purchase }: CarryOverContext,
 ): CopiedCommand {
-  const reference = textsUnlessErased(texts, state)?.reference;
+  const reference = textsUnlessErased(texts, state, source)?.reference;
   const id = reference === undefined ? digest !== undefined && { digest } : { reference };
   return {
     command: {
       kind: "set-payment",
       order,
-      purchase,
+      purchase: numbersOf(purchase),
       sharers: [],
       paid: paid ?? "provider",
       ...(paid === "provider" && id),
@@ -385,10 +397,30 @@ function copyPayment(
   };
 }
 
-const copySettlement = (
+/** Describes the refunds before a position by what their copies in other markets have in common. */
+const refundKeys = (purchase: readonly OrderState[], before = Number.POSITIVE_INFINITY): string[] =>
+  purchase.flatMap((state) =>
+    refundSteps(state)
+      .filter(({ position }) => position < before)
+      .map(({ at, refundMinor }) => `${state.order.number} ${at} ${refundMinor}`),
+  );
+
+/**
+ * A settlement covers all earlier refunds, so its copy is inexact if staff had not seen one of them. It is applied even
+ * then, or the payout program would pay again what staff have paid.
+ */
+function copySettlement(
   { order, failedMinor }: RecordedEvent<"purchase-settled">,
-  { purchase }: CarryOverContext,
-): CopiedCommand => ({ command: { kind: "settle-by-hand", order, purchase, failedMinor }, isExact: true });
+  { purchase, sourcePurchase, sourcePosition }: CarryOverContext,
+): CopiedCommand {
+  const unseen = refundKeys(purchase);
+  for (const seen of refundKeys(sourcePurchase, sourcePosition))
+    if (unseen.includes(seen)) unseen.splice(unseen.indexOf(seen), 1);
+  return {
+    command: { kind: "settle-by-hand", order, purchase: numbersOf(purchase), failedMinor },
+    isExact: unseen.length === 0,
+  };
+}
 
 const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]: CarryOverHandler<Change> } =
   {
@@ -402,8 +434,8 @@ const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]:
     "order-refunded": { group: "refunds", copy: copyRefund },
     "refund-reversed": { group: "refunds", target: positionOfRefund, copy: copyRefundReversal },
     "refund-corrected": { group: "refunds", target: positionOfRefund, copy: copyCorrection },
-    "payment-changed": { group: "refunds", copy: copyPayment },
-    "purchase-settled": { group: "refunds", copy: copySettlement },
+    "payment-changed": { group: "payments", copy: copyPayment },
+    "purchase-settled": { group: "payments", copy: copySettlement },
     "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
     "order-cancelled": { group: "cancellations", copy: copyCancellation },
   };

@@ -99,7 +99,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "later changes that are not carried over: cancellations, returns, refunds, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
+        "later changes that are not carried over: cancellations, returns, refunds, payments, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
       ),
       staging: toggle(
         "make a copy that cannot harm the original: it has no webhooks, keeps its log itself whatever --log says, and refuses --archive",

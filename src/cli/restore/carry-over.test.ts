@@ -11,6 +11,7 @@ import { present } from "../../lib/assert.ts";
 import { byDepth, longTest } from "../../lib/depth.test-support.ts";
 import { orderNumber, position } from "../../lib/units.ts";
 import { paidElsewhereTotal, refundedTotal, refundSteps } from "../../market/changes/order-amounts.ts";
+import { currentDigest, referenceDigest } from "../../market/changes/order-payment.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { withBreakdowns } from "../../market/changes/refund-breakdown.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
@@ -593,3 +594,65 @@ longTest(
     ]);
   },
 );
+
+const settle = (order: number, purchase = [order]) => command("settle-by-hand", { order, purchase });
+const setPayment = (order: number, reference: string) =>
+  command("set-payment", { order, paid: "provider", reference, purchase: [], sharers: [] });
+
+longTest("undoing refunds keeps corrected payments and settlements by hand", async (t) => {
+  const [shop, moment] = await createShopWithOrders(t);
+  await shop.run(cancel(0), settle(0), setPayment(1, "pi_1"), refund(2, 5), settle(2));
+  assert.deepEqual(readNotCarried(await shop.restore(moment, "refunds")), ["2 order-refunded undone"]);
+  assert.deepEqual(readNotCarried(await shop.restore(moment, "payments")), [
+    "0 purchase-settled undone",
+    "1 payment-changed undone",
+    "2 purchase-settled undone",
+  ]);
+});
+
+longTest("a carried settlement is a conflict if it covers a refund that staff did not see", async (t) => {
+  const [shop] = await createShopWithOrders(t);
+  const returned = { ...oneUnit, restock: true };
+  await shop.run(command("exchange", { order: 1, returned, shape: "single", lines: [named("Lamp", 1)] }));
+  const moment = Date.now();
+  const other = await shop.restore();
+  await shop.run(refund(0, 5), refund(3, 5));
+  await other.run(settle(0), settle(1, [1, 3]), refund(2, 5), settle(2));
+  assert.deepEqual(readNotCarried(await shop.restore(moment)), [
+    "0 purchase-settled conflict",
+    "1 purchase-settled conflict",
+  ]);
+});
+
+for (const wasErased of [false, true])
+  longTest(
+    `another market's changes bring no texts to an order that was erased ${wasErased ? "again" : "by its number"}`,
+    async (t) => {
+      const [shop] = await createShopWithOrders(t);
+      await shop.run(order(idempotencyKeyId(nextIdempotencyKey++), "buy", named("Lamp", 2)));
+      const ownerless = [shop.state.market.position];
+      const erase: Command = {
+        kind: "forget-customer",
+        customer: "",
+        orders: [orderNumber(3)],
+        changes: [],
+        ownerless,
+      };
+      if (wasErased) await shop.run(erase);
+      const other = await shop.restore();
+      await shop.run(ship(3, { ...oneUnit, tracking: "secret parcel", by: { note: "secret note" } }));
+      if (!wasErased) await shop.run(setPayment(3, "secret id"));
+      await other.run(tick);
+      const moment = Date.now();
+      await other.run(erase);
+      await other.run(ship(3, { ...oneUnit, tracking: "after the erasure" }));
+      for (const restored of [await other.restore(moment), await other.restore()]) {
+        const state = await readOrderState(restored, 3);
+        const stored = JSON.stringify(await Array.fromAsync(readChangesAfter(restored.state, position(0))));
+        assert.doesNotMatch(stored, /secret/);
+        assert.match(stored, /after the erasure/);
+        assert.equal(fulfillmentStateOf(state), "fulfilled");
+        assert.equal(currentDigest(state), wasErased ? undefined : referenceDigest("secret id"));
+      }
+    },
+  );

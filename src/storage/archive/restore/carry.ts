@@ -10,12 +10,9 @@ import {
   textsUnlessErased,
 } from "../../../app/carried-changes.ts";
 import { present } from "../../../lib/assert.ts";
-import type { OrderNumber } from "../../../lib/units.ts";
-import { collectPurchase, numbersOf } from "../../../market/changes/purchase.ts";
-import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { type LaterChange, readChangeOrigins, type UncarriedChange } from "./later-changes.ts";
+import { type LaterChange, readChangeOrigins, readPurchase, type UncarriedChange } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
 import { applyRestoreCommand } from "./rewind.ts";
 
@@ -94,16 +91,6 @@ function mayBeDuplicate({ change: { kind }, row, source }: LaterChange, state: O
   return ofKind(state).length > ofKind(source).filter(({ position }) => position < row.position).length;
 }
 
-export async function readPurchase(
-  { market, store }: ReplayedMarket,
-  order: OrderNumber,
-): Promise<readonly OrderState[]> {
-  const { states } = await collectPurchase(order, async (number) =>
-    hasOrder(market, number) ? (await store.ordersNumbered([number]))[0] : undefined,
-  );
-  return states;
-}
-
 /**
  * Applies one change from after the restore point to the restored market. The outcome is `conflict` unless the change
  * takes full effect.
@@ -113,9 +100,9 @@ export async function applyCarriedChange(
   later: LaterChange,
 ): Promise<CarryOutcome> {
   const { market, store } = restored;
-  const { change, location, request } = later;
+  const { change, location, request, source, sourcePurchase } = later;
   // Reuse the change's original time, so that reports show a refund on the day on which it happened.
-  const { at, changes } = later.row;
+  const { at, changes, position: sourcePosition } = later.row;
   if (location !== undefined && findLocation(market, location.name) === undefined)
     await applyRestoreCommand(
       restored,
@@ -127,14 +114,23 @@ export async function applyCarriedChange(
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
   const states = await readPurchase(restored, order);
-  const context = { market, state, purchase: numbersOf(states), source: later.source, changes, target };
+  const context = {
+    market,
+    state,
+    purchase: states,
+    source,
+    sourcePurchase,
+    sourcePosition,
+    changes,
+    target,
+  };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
   // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.
   const isShared = changes.some(
     (each) => each.kind === "order-placed" && each.order.customer !== state.order.customer,
   );
   const acted = isShared ? undefined : changes.find((each) => each.kind === "acted");
-  const note = textsUnlessErased(acted?.note, state)?.reference;
+  const note = textsUnlessErased(acted?.note, state, source)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";
   // Store the reply under the original request's idempotency key only if that key is still unused. If two copies of the

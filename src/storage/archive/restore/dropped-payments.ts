@@ -6,7 +6,7 @@ import { currentDigest, currentReference, paymentWay } from "../../../market/cha
 import { numbersOf, parentOf } from "../../../market/changes/purchase.ts";
 import { type OrderState, orderStateRow } from "../../../market/tables/rows.ts";
 import type { OrdersPage } from "../../store/port.ts";
-import { readPurchase } from "./carry.ts";
+import { readPurchase } from "./later-changes.ts";
 import type { ReplayedMarket } from "./replay.ts";
 import { applyRestoreCommand } from "./rewind.ts";
 

@@ -18,6 +18,7 @@ import { type JournalChange, schema } from "../../../app/schema.ts";
 import { type OrderNumber, type Position, position } from "../../../lib/units.ts";
 import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
+import { collectPurchase } from "../../../market/changes/purchase.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -32,6 +33,8 @@ export interface LaterChange {
   readonly change: CarriedChange;
   /** The final state of the changed order, in the archived market where this change was found. */
   readonly source: OrderState;
+  /** All orders of its purchase in that market. */
+  readonly sourcePurchase: readonly OrderState[];
   /**
    * The original log position of the earlier change that this one refers to, if any. For example, undoing a shipment
    * refers to that shipment.
@@ -73,6 +76,17 @@ export async function readChangeOrigins(
   return origins;
 }
 
+/** Reads an order with all its exchanges, as far as this market has them. */
+export async function readPurchase(
+  { market, store }: ReplayedMarket,
+  order: OrderNumber,
+): Promise<readonly OrderState[]> {
+  const { states } = await collectPurchase(order, async (number) =>
+    hasOrder(market, number) ? (await store.ordersNumbered([number]))[0] : undefined,
+  );
+  return states;
+}
+
 /**
  * Whether the market at the restore point (`moment`) already has this order. Comparing order numbers is not enough: two
  * markets that ran at the same time may have given one number to different orders.
@@ -99,14 +113,23 @@ export async function findLaterChanges(
     if (change === undefined) continue;
     const order = orderNumberOf(change);
     if (!hasOrder(moment.market, order)) continue;
-    const [state] = await source.store.ordersNumbered([order]);
+    const sourcePurchase = await readPurchase(source, order);
+    const state = sourcePurchase.find((each) => each.order.number === order);
     if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
     const carrier = carryOverHandlerFor(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
     const target =
       referred === undefined ? undefined : (await readChangeOrigins(source, order)).get(referred);
     const location = name === undefined ? undefined : findLocation(source.market, name);
-    found.push({ origin: originalPosition(row), row, change, source: state, target, location });
+    found.push({
+      origin: originalPosition(row),
+      row,
+      change,
+      source: state,
+      sourcePurchase,
+      target,
+      location,
+    });
   }
   const positions = found.map(({ row }) => row.position);
   const requests = await findKeyedRequests(source.store, positions);
