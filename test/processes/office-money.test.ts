@@ -196,6 +196,23 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   });
 
   await t.test(
+    "under rules without revisions, a refund is not saved if its amounts have changed",
+    async (t) => {
+      const json = { data: { ...(await api("GET", "caller")), rules: 12 } };
+      await page.route("**/caller", (route) => route.fulfill({ json }));
+      t.after(() => page.unroute("**/caller"));
+      const number = await buy(["Poster"], []);
+      await open(`/orders/${number}`, "Cancel the order");
+      assert.match(await review(), /Refund€29\.00/);
+      await api("POST", `orders/${number}/refunds`, { refundMinor: 900 });
+      await press("Cancel the order");
+      await dialog.getByText("The amounts have changed").waitFor();
+      assert.match(await review(), /Refund€20\.00/);
+      assert.equal((await save("Cancel the order")).refundMinor, 2_000);
+    },
+  );
+
+  await t.test(
     "a change that overtakes the request refuses it, and a retry reports its own amount",
     async () => {
       const number = await buy(["Poster"], []);

@@ -1,7 +1,7 @@
 /** The second step of the dialogs that move money: the amounts are shown first, and only what was shown is saved. */
 import type { JSX } from "preact";
 import type { PreparedChange } from "./forms.tsx";
-import { type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
+import { hasConnectorRules, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
 import {
@@ -13,16 +13,20 @@ import {
   recordedRefund,
 } from "./refund-preview.ts";
 
-/** Computes a preview that depends on prices. Its `save` computes it again, and sends its request only if the result is the same. */
+/**
+ * Computes a preview. Its `save` computes it again, and sends its request only if the result is the same. With
+ * `isCheckedByMarket`, the request's precondition covers all that the preview depends on, so it is sent at once.
+ */
 export async function prepare<Preview extends { path: string; body: object; shown: object }>(
   { request }: Office,
   compute: () => Promise<Preview>,
+  { isCheckedByMarket = false } = {},
 ): Promise<Preview & { save(): Promise<Order> }> {
   const preview = await compute();
   let isSent = false;
   const save = async (): Promise<Order> => {
     // A retry is sent as it was: after an unknown outcome, the amounts may have changed through this very request.
-    const { body, shown } = isSent ? preview : await compute();
+    const { body, shown } = isSent || isCheckedByMarket ? preview : await compute();
     if (!isSame([body, shown], [preview.body, preview.shown]))
       throw new RequestRefusedError({
         code: 409,
@@ -85,7 +89,9 @@ export async function reviewRefund(
   asked: RefundRequest,
   message: string,
 ): Promise<PreparedChange> {
-  const { order, shown, path, body } = await previewRefund(office, number, kind, asked);
+  const { order, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
+    isCheckedByMarket: hasConnectorRules(office),
+  });
   const instruction = (refund: RecordedRefund): string =>
     type === "buy" ? payoutInstruction(office, refund) : `Reclaim ${office.money(refund.refundMinor)}.`;
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
@@ -102,8 +108,8 @@ export async function reviewRefund(
       advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {
-      // Until the market has adopted rules 13, the request has no precondition.
-      const recorded = recordedRefund(order, (await office.request<Order>("POST", path, body)).data);
+      // Until the market has adopted rules 13, a change can still arrive between the last reading and this request.
+      const recorded = recordedRefund(order, await save());
       const differs = !isSame({ ...shown, ...recorded }, shown);
       return `${[message, instruction(recorded), ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },
