@@ -648,7 +648,8 @@ for (const wasErased of [false, true])
       await other.run(ship(3, { ...oneUnit, tracking: "after the erasure" }));
       for (const restored of [await other.restore(moment), await other.restore()]) {
         const state = await readOrderState(restored, 3);
-        const stored = JSON.stringify(await Array.fromAsync(readChangesAfter(restored.state, position(0))));
+        let stored = "";
+      for await (const row of readChangesAfter(restored.state, position(0))) stored += JSON.stringify(row);
         assert.doesNotMatch(stored, /secret/);
         assert.match(stored, /after the erasure/);
         assert.equal(fulfillmentStateOf(state), "fulfilled");
