@@ -649,7 +649,7 @@ for (const wasErased of [false, true])
       for (const restored of [await other.restore(moment), await other.restore()]) {
         const state = await readOrderState(restored, 3);
         let stored = "";
-      for await (const row of readChangesAfter(restored.state, position(0))) stored += JSON.stringify(row);
+        for await (const row of readChangesAfter(restored.state, position(0))) stored += JSON.stringify(row);
         assert.doesNotMatch(stored, /secret/);
         assert.match(stored, /after the erasure/);
         assert.equal(fulfillmentStateOf(state), "fulfilled");
