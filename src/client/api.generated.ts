@@ -889,7 +889,7 @@ export interface components {
              * @description Why the outcome is `unknown` or `refused`.
              * @enum {string}
              */
-            readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+            readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment";
             /** @description What is owed, lacking or in doubt. */
             readonly amountMinor: number;
             /** @description The sum of all failed transfers that the program has seen. By default it stays as it was. */
@@ -1328,7 +1328,7 @@ export interface components {
             readonly missingOrders: readonly number[];
             /** @description The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
             readonly providerBalanceMinor?: number;
-            /** @description The position of its last change of money, or of its last outcome. */
+            /** @description The position of its last change of money, or of its last outcome. If it is absent, the market cannot record outcomes yet. */
             readonly version?: number;
             /** @description How each order was paid. */
             readonly payments?: readonly {
@@ -1342,12 +1342,14 @@ export interface components {
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
             }[];
-            /** @description What `references` was before each correction that may have overtaken a transfer, oldest first. Lists of purchases omit it. */
+            /** @description What `references` was before each correction that may have followed or overtaken a transfer, oldest first. Lists of purchases omit it. */
             readonly formerReferences?: readonly (readonly string[])[];
             /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
             readonly sharedWith?: readonly number[];
             /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not. */
             readonly payableMinor?: number;
+            /** @description The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
+            readonly confirmedMinor?: number;
             /** @description The last settlement by hand. */
             readonly settledByHand?: {
                 /** Format: date-time */
@@ -1377,7 +1379,7 @@ export interface components {
                  * @description Why the outcome is `unknown` or `refused`.
                  * @enum {string}
                  */
-                readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened";
+                readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment";
                 /** @description Whether staff recorded it. */
                 readonly byHand?: boolean;
             };
@@ -1387,7 +1389,7 @@ export interface components {
                  * @description What is wrong.
                  * @enum {string}
                  */
-                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "noted" | "unconfirmed";
+                readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "owed" | "noted" | "unconfirmed";
                 /** @description What is owed, lacking or in doubt. */
                 readonly amountMinor: number;
             };

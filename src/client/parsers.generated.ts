@@ -784,7 +784,7 @@ export function parsePurchase_settledByHand(value: unknown) {
 }
 
 export const optionalOfPurchase_payout = {
-  reason: f.word<"exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened">,
+  reason: f.word<"exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment">,
   byHand: f.flag,
 };
 
@@ -804,7 +804,7 @@ export function parsePurchase_payout(value: unknown) {
 export function parsePurchase_need(value: unknown) {
   const from = f.fields(value, "Purchase.need");
   return {
-    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "owed" | "noted" | "unconfirmed">(from, "reason"),
+    reason: f.word<"failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "owed" | "noted" | "unconfirmed">(from, "reason"),
     amountMinor: f.integer(from, "amountMinor"),
   };
 }
@@ -816,6 +816,7 @@ export const optionalOfPurchase = {
   formerReferences: f.each(f.each(f.text)),
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
+  confirmedMinor: f.integer,
   settledByHand: f.nested(parsePurchase_settledByHand),
   payout: f.nested(parsePurchase_payout),
   need: f.nested(parsePurchase_need),

@@ -101,13 +101,19 @@ function compareReceipts(purchase: Purchase, payments: Payments) {
 }
 
 function compare(purchase: Purchase, balanceMinor: number, payments: Payments): Plan {
-  const { surplus, isCovered, lacking } = compareReceipts(purchase, payments);
+  const { surplus: overpaid, isCovered, lacking } = compareReceipts(purchase, payments);
   const [excess, failures] = [held(payments) - balanceMinor, openFailuresOf(payments)];
   if (excess < 0) return { payout: { outcome: "shortfall", amountMinor: -excess }, toAcknowledge: failures };
   // What never arrived has lowered the payouts, although the buyer may have paid it in another way.
   if (excess === 0)
     return { payout: lacking > 0 ? unknown("underpaid", lacking) : settled, toAcknowledge: failures };
-  // The surplus stays even when refunds cover it, because they may have been for something else.
+  // Refunds that cover a surplus may have been for something else. So it stays until the books have agreed.
+  // From then on, the refunds that were recorded since must explain the whole excess.
+  const { payableMinor = 0, confirmedMinor } = purchase;
+  const hasAgreed = isCovered && confirmedMinor !== undefined;
+  if (overpaid > 0 && hasAgreed && excess > payableMinor - confirmedMinor)
+    return { payout: unknown("surplus", excess) };
+  const surplus = hasAgreed ? 0 : overpaid;
   // A failed transfer is never repeated, because staff may be paying it in another way.
   const due = Math.min(excess, held(payments)) - surplus - total(failures);
   const payment = payments.findLast((one) => held([one]) > 0);
@@ -122,7 +128,12 @@ function compare(purchase: Purchase, balanceMinor: number, payments: Payments): 
   return { payout: surplus > 0 ? unknown("surplus", excess) : { outcome: "failed", amountMinor: excess } };
 }
 
-function planPayout(purchase: Purchase, payments: Payments | undefined, recordsOutcomes: boolean): Plan {
+function planPayout(
+  purchase: Purchase,
+  payments: Payments | undefined,
+  removed: Payments,
+  recordsOutcomes: boolean,
+): Plan {
   const { settledByHand, providerBalanceMinor, missingOrders } = purchase;
   if (settledByHand !== undefined) {
     // Only recorded outcomes tell which failures the settlement covers.
@@ -131,12 +142,25 @@ function planPayout(purchase: Purchase, payments: Payments | undefined, recordsO
       total(openFailuresOf(known)),
       total(failuresOf(known)) - settledByHand.failedMinor,
     );
-    if (amountMinor > 0) return { payout: { outcome: "failed", amountMinor } };
+    if (amountMinor > 0) return { payout: unknown("late-failure", amountMinor) };
     return { payout: settledByHand.current ? settled : unknown("reopened") };
   }
   if (providerBalanceMinor === undefined)
     return { payout: unknown(missingOrders.length > 0 ? "missing-order" : "shared") };
-  return payments ? compare(purchase, providerBalanceMinor, payments) : { payout: unknown("no-payment") };
+  if (payments === undefined) return { payout: unknown("no-payment") };
+  // Only staff can tell whether these refunds reached the buyer or a stranger.
+  const inDoubt = refunded(removed.filter(({ id }) => !payments.some((current) => current.id === id)));
+  if (inDoubt > 0) return { payout: unknown("former-payment", inDoubt) };
+  return compare(purchase, providerBalanceMinor, payments);
+}
+
+/** Reads the payments that corrections have removed. It asks for each alone, so that a mistyped id hides no other. */
+async function readRemovedPayments(purchase: Purchase, provider: PaymentProvider): Promise<Payments> {
+  const removed: ProviderPayment[] = [];
+  for (const reference of new Set(purchase.formerReferences?.flat()))
+    if (!purchase.references.includes(reference))
+      removed.push(...((await provider.payments({ ...purchase, references: [reference] })) ?? []));
+  return removed;
 }
 
 /**
@@ -180,6 +204,7 @@ export async function payOut(
     const former: ProviderPayment[] = [];
     for (const references of before.formerReferences ?? [])
       former.push(...((await provider.payments({ ...before, references })) ?? []));
+    const removed = await readRemovedPayments(before, provider);
     const payments = before.unreferencedOrders.length > 0 ? undefined : await provider.payments(before);
     // Read the market last. Against an older figure, the payment for a new exchange would look like an excess.
     found = await read();
@@ -189,7 +214,7 @@ export async function payOut(
       payout,
       transfer,
       toAcknowledge = [],
-    } = planPayout(found.purchase, payments, record !== undefined);
+    } = planPayout(found.purchase, payments, removed, record !== undefined);
     const key = transferKey(former, payments);
     if (transfer !== undefined && key !== lastKey) {
       lastKey = key;
@@ -197,12 +222,14 @@ export async function payOut(
       continue;
     }
     for (const { id } of toAcknowledge) await provider.acknowledge(id);
+    // A market that shows no version cannot record outcomes yet.
+    if (record === undefined || before.version === undefined) return payout;
     const outcome = {
       ...payout,
-      version: before.version ?? 0,
+      version: before.version,
       ...(payments && { failedMinor: total(failuresOf(payments)) }),
     };
-    if (record === undefined || (await tryToRecord(record, outcome))) return payout;
+    if (await tryToRecord(record, outcome)) return payout;
     found = await read();
   }
   throw new Error(

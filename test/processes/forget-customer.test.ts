@@ -36,7 +36,7 @@ test("an erased customer is gone from every replica, even one that was down duri
   await call(`${market.url}/orders/1200/refunds`, { body: { refundMinor: 7 } });
   assert.match(
     (await market.run("forget-customer", "cy", "--if-settled")).stderr,
-    /Nothing was erased.*#1200: no-payment, 7/s,
+    /Nothing was erased.*#1200: no-payment, up to 7/s,
   );
   assert.match(
     (await market.run("forget-customer", "cy")).stderr,

@@ -33,6 +33,8 @@ function noteFor({ outcome, reason, amountMinor }: Payout, order: Order): string
       "the shop cannot find its payment. Record how the order was paid, or settle it by hand.",
     ),
     "missing-order": ifRefunded("an order of this purchase is missing. Settle it by hand."),
+    "late-failure": `A transfer of ${amount} failed. Check whether your settlement by hand covered it, and settle by hand again.`,
+    "former-payment": `${amount} was refunded on a payment that this purchase no longer names. Check who got it, pay what is still owed, and settle by hand.`,
     reopened: "This purchase has changed since it was settled by hand. Settle it by hand again.",
   }[reason ?? (outcome === "unknown" ? "no-payment" : outcome)];
 }

@@ -30,4 +30,4 @@ export async function findOpenRefunds(
 }
 
 export const describeOpenRefund = ({ orders, references, need }: OpenRefund): string =>
-  `Money is open for order #${orders.join(", #")}: ${need.reason}, ${need.amountMinor} in minor units, payments ${JSON.stringify(references)}.`;
+  `Money is open for order #${orders.join(", #")}: ${need.reason}, up to ${need.amountMinor} in minor units, payments ${JSON.stringify(references)}.`;

@@ -94,6 +94,8 @@ export const payoutReasons = [
   "no-payment",
   "missing-order",
   "reopened",
+  "late-failure",
+  "former-payment",
 ] as const;
 
 export const outcomeFields = {

@@ -6,7 +6,7 @@
 import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../market/changes/balances/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../market/changes/order-amounts.ts";
-import { currentReference } from "../../../market/changes/order-payment.ts";
+import { currentReference, statedWay } from "../../../market/changes/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -66,6 +66,7 @@ function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): 
       feeMinor: amountOf("fee"),
     },
     taxes: collectedTaxes(order),
+    isPaidElsewhere: statedWay(state) === "elsewhere",
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
   for (const {
@@ -109,8 +110,8 @@ const amountHeadings = {
   lastHeadings: ["paid_elsewhere"],
 };
 
-const paidElsewhereCell = ({ isPaidElsewhere, totalMinor }: Payment): number | "" =>
-  isPaidElsewhere ? -totalMinor : "";
+const paidElsewhereCell = ({ isPaidElsewhere, sign, totalMinor, creditMinor }: Payment): number | "" =>
+  isPaidElsewhere ? sign * (totalMinor - creditMinor) : "";
 
 function amountCells({ sign, totalMinor, creditMinor, breakdown, taxes }: Payment): readonly number[] {
   const { goodsMinor, discountMinor, shippingMinor, feeMinor } = breakdown;

@@ -2,6 +2,7 @@
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/changes/purchase.ts";
+import { connectorsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
@@ -57,7 +58,8 @@ export const api = featureApi({
           for (const list of referencesBeforeCorrections(purchase.states))
             if (list.length > 0 && (await readSharers(reads, purchase, list)).length === 0) former.push(list);
           const formerReferences = former.length > 0 ? former : undefined;
-          return respondData(http, JSON.stringify({ ...shown, formerReferences }), headers);
+          const version = reads.hasRules(connectorsSince) ? shown.version : undefined;
+          return respondData(http, JSON.stringify({ ...shown, version, formerReferences }), headers);
         }),
     }),
     route("GET /purchases", {

@@ -4,8 +4,8 @@ import { describe, type TestContext, test } from "node:test";
 import { BazaarClient, type PaymentProvider } from "../../../client/index.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
-async function openShop(t: TestContext, received: Record<string, number>) {
-  const shop = await shopFor(t);
+async function openShop(t: TestContext, received: Record<string, number>, options = {}) {
+  const shop = await shopFor(t, options);
   for (const [name, priceMinor] of Object.entries({ Teapot: 64, Vase: 84, Cup: 18 }))
     await shop.add(name, { priceMinor, quantity: 50 });
   const market = new BazaarClient({ url: shop.world.url });
@@ -223,6 +223,87 @@ describe("purchases", { concurrency: true }, () => {
     await pays(0, "surplus 18", [30, 34]);
   });
 
+  test("a surplus is no longer withheld once the books have agreed, unless it grows", async (t) => {
+    const received = { p: 70 };
+    const { ok, buy, cancel, pays, provider } = await openShop(t, received);
+    await buy("Teapot", "p");
+    await provider.refund("p", 6, "dashboard");
+    await pays(0, "settled 0", [6]);
+    await ok("POST /orders/0/refunds", { refundMinor: 10 });
+    await pays(0, "settled 0", [6, 10]);
+    received.p += 3;
+    await cancel(0);
+    await pays(0, "surplus 57", [6, 10]);
+    await pays(0, "surplus 9", [6, 10, 48]);
+  });
+
+  test("a program that records outcomes also pays under rules that cannot record them", async (t) => {
+    const { buy, cancel, pays } = await openShop(t, { p: 64 }, { rules: 12 });
+    await cancel((await buy("Teapot", "p")).number);
+    await pays(0, "settled 0", [64]);
+  });
+
+  for (const number of [0, 1])
+    test(`refunds on a former id of ${number ? "a difference" : "an order"} stop payouts until staff decide`, async (t) => {
+      const { ok, buy, exchange, state, settle, pays, lists } = await openShop(t, { p: 64, q: 64, d: 20 });
+      await buy("Teapot", "p");
+      if (number) await exchange(0, "Vase", { reference: "d" });
+      await ok(`POST /orders/${number}/refunds`, { refundMinor: 10 });
+      await pays(0, "settled 0", [10]);
+      for (const remedy of [() => state(number, "provider", number ? "d" : "p"), () => settle(0)]) {
+        await (number ? state(1, "elsewhere") : state(0, "provider", "q"));
+        await pays(0, "former-payment 10", [10]);
+        await lists([`${number ? "0,1" : "0"}: former-payment 10`]);
+        await remedy();
+        await pays(0, "settled 0", [10]);
+      }
+    });
+
+  test("the open amount leaves out confirmed refunds, unless their transfer has failed since", async (t) => {
+    const { ok, buy, cancel, pays, lists, transfer } = await openShop(t, { p: 64, q: 64 });
+    for (const id of ["p", "q"])
+      await ok(`POST /orders/${(await buy("Teapot", id)).number}/refunds`, { refundMinor: 50 });
+    await pays(0, "settled 0", [50]);
+    await pays(1, "settled 0", [50, 50]);
+    transfer(1).failed = true;
+    await pays(1, "failed 50", [50, 50]);
+    for (const number of [0, 1]) await cancel(number);
+    await lists(["0: unconfirmed 14"], { order: 0, unconfirmed: true });
+    await ok("POST /customers/forget", { customer: "ann" });
+    for (const number of [0, 1]) await pays(number, "no-payment 0", [50, 50]);
+    await lists(["1: no-payment 64", "0: no-payment 14"]);
+    await ok("POST /orders/0/refunds/correct", { refundId: 2, paidElsewhere: true });
+    await pays(0, "no-payment 0", [50, 50]);
+    await lists(["1: no-payment 64"]);
+  });
+
+  test("an id that the provider does not know is listed before any refund", async (t) => {
+    const { buy, exchange, state, pays, lists, provider } = await openShop(t, {});
+    await buy("Teapot", "p");
+    await exchange(0, "Vase", { reference: "typo" });
+    await pays(1, "no-payment 0", [], { ...provider, payments: async () => undefined });
+    await lists(["0,1: no-payment 0"]);
+    await state(1, "provider", "d");
+    await lists([]);
+  });
+
+  test("the export marks payments and differences that were paid elsewhere", async (t) => {
+    const { world, buy, exchange, state } = await openShop(t, {});
+    await buy("Teapot");
+    await state(0, "elsewhere");
+    await exchange(0, "Cup", { paidElsewhere: true });
+    await exchange(1, "Teapot", { reference: "d" });
+    await exchange(2, "Vase", { paidElsewhere: true });
+    const csv = await (await fetch(`${world.url}/orders?format=csv&payments=true`)).text();
+    assert.deepEqual(
+      csv
+        .trim()
+        .split(/\r?\n/)
+        .map((row) => row.split(",").at(-1)),
+      ["paid_elsewhere", "0.64", "-0.46", "", "0.2"],
+    );
+  });
+
   test("a failed negative difference can be paid elsewhere, and a late outcome does not hide the failure", async (t) => {
     const { buy, exchange, state, pays, provider, transfer } = await openShop(t, { p: 64 });
     await buy("Teapot", "p");
@@ -253,8 +334,8 @@ describe("purchases", { concurrency: true }, () => {
     await settle(1);
     await pays(0, "settled 0", [20]);
     transfer(0).failed = true;
-    await pays(0, "failed 20", [20]);
-    await lists(["0,1: failed 20"]);
+    await pays(0, "late-failure 20", [20]);
+    await lists(["0,1: late-failure 20"]);
     await settle(1);
     await pays(0, "settled 0", [20]);
     await cancel(1);

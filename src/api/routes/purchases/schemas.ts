@@ -70,10 +70,13 @@ export const purchaseReply = namedSchema(
         "The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
         integer,
       ),
-      version: describe("The position of its last change of money, or of its last outcome.", integer),
+      version: describe(
+        "The position of its last change of money, or of its last outcome. If it is absent, the market cannot record outcomes yet.",
+        integer,
+      ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "What `references` was before each correction that may have overtaken a transfer, oldest first. Lists of purchases omit it.",
+        "What `references` was before each correction that may have followed or overtaken a transfer, oldest first. Lists of purchases omit it.",
         array(array(string)),
       ),
       sharedWith: describe(
@@ -82,6 +85,10 @@ export const purchaseReply = namedSchema(
       ),
       payableMinor: describe(
         "All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not.",
+        integer,
+      ),
+      confirmedMinor: describe(
+        "The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt.",
         integer,
       ),
       settledByHand: describe("The last settlement by hand.", reply(outcomeFacts)),

@@ -49,16 +49,31 @@ function newlyPayableAmount(states: readonly OrderState[]): number {
   return Math.max(0, payableAmount(states) - payableAmount(statesBefore(states, position)));
 }
 
-/**
- * The references before each correction during which a program may have been refunding a payment that the purchase
- * still has. That takes a second payment, and so an exchange.
- */
+/** What was payable when a program last compared the books, if they agreed and the payments are still the same. */
+function confirmedAmount(states: readonly OrderState[]): number | undefined {
+  const compared = states
+    .flatMap((state) => eventsOfKind(state, "payout-recorded"))
+    .sort((a, b) => a.position - b.position)
+    .findLast(({ outcome, amountMinor }) => outcome !== "unknown" || amountMinor > 0);
+  if (compared?.outcome !== "settled") return undefined;
+  const hasNewPayment = states
+    .filter((state) => chargedAmount(state) > 0)
+    .flatMap((state) => [state.order, ...eventsOfKind(state, "payment-changed")])
+    .some(({ position }) => position > compared.position);
+  const amount = payableAmount(statesBefore(states, compared.position));
+  return hasNewPayment || amount > payableAmount(states) ? undefined : amount;
+}
+
+const wasEverPayable = (states: readonly OrderState[]): boolean =>
+  payableAmount(states) > 0 || states.flatMap(refundSteps).some(({ kind }) => kind === "reversal");
+
+/** The references before each correction that may have followed or overtaken a transfer. */
 export function referencesBeforeCorrections(states: readonly OrderState[]): readonly (readonly string[])[] {
   const corrections = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
   const lists = [...new Set(corrections.map(({ position }) => position))]
     .sort((a, b) => a - b)
     .map((position) => statesBefore(states, position))
-    .filter((then) => then.length > 1 && payableAmount(then) > 0)
+    .filter(wasEverPayable)
     .map(referencesOf);
   return [...new Map(lists.map((list) => [JSON.stringify(list), list])).values()];
 }
@@ -92,6 +107,7 @@ function figuresOf({ states, missingOrders }: PurchaseOrders, sharers: readonly 
     payments,
     sharedWith,
     payableMinor: payableAmount(states),
+    confirmedMinor: confirmedAmount(states),
     settledByHand: settlement && {
       at: new Date(settlement.at).toISOString(),
       current: settlement.position > lastMoneyChange(states),
@@ -111,9 +127,12 @@ interface Need {
   readonly amountMinor: number;
 }
 
+const openAmount = ({ payableMinor, confirmedMinor = 0 }: Figures): number => payableMinor - confirmedMinor;
+
 /** What the market can tell without a program. */
 function evidentNeed(figures: Figures, states: readonly OrderState[]): Need | undefined {
-  const { payableMinor: amountMinor, providerBalanceMinor = 0, settledByHand } = figures;
+  const { providerBalanceMinor = 0, settledByHand } = figures;
+  const amountMinor = openAmount(figures);
   if (settledByHand)
     return settledByHand.current
       ? undefined
@@ -127,11 +146,15 @@ function evidentNeed(figures: Figures, states: readonly OrderState[]): Need | un
     : undefined;
 }
 
-/** What the program has reported. If it could not compare the figures, all that is payable is in doubt. */
-function reportedNeed({ payout, payableMinor }: Figures): Need | undefined {
+/** What the program has reported. If it could not compare the figures, all that is unconfirmed is in doubt. */
+function reportedNeed(figures: Figures): Need | undefined {
+  const { payout, unreferencedOrders } = figures;
   if (payout === undefined || payout.outcome === "settled") return undefined;
   const reason = payout.reason ?? (payout.outcome === "unknown" ? "no-payment" : payout.outcome);
-  const amountMinor = payout.amountMinor || payableMinor;
+  const amountMinor = payout.amountMinor || openAmount(figures);
+  // An id that the provider does not know is a fault even before a refund waits for it.
+  if (reason === "no-payment" && payout.current && unreferencedOrders.length === 0)
+    return { reason, amountMinor };
   // The market knows better whether these still apply.
   const isEvident = reason === "shared" || reason === "missing-order" || reason === "reopened";
   return isEvident || amountMinor === 0 ? undefined : { reason, amountMinor };
@@ -147,7 +170,8 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   if (need !== undefined) return need;
   // Programs that record no outcomes may report in the order's metadata.
   if (payout === undefined && states.some(payoutNote)) return { reason: "noted", amountMinor: payableMinor };
-  return payableMinor > 0 ? { reason: "unconfirmed", amountMinor: payableMinor } : undefined;
+  const amountMinor = openAmount(figures);
+  return amountMinor > 0 ? { reason: "unconfirmed", amountMinor } : undefined;
 }
 
 /** A shop need not record outcomes, so an unconfirmed refund counts only on request, or after an outcome that needed staff. */
