@@ -34,6 +34,7 @@ const longUnitTests = [
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
   /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
   /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports|spreadsheets\/row-limit)\.test/,
+  /^src\/api\/routes\/(customers\/erasure-law|orders\/redundant-patches|webhooks\/concurrent-delivery)\.test/,
   /^src\/(cli\/restore\/|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
   /^published\//,

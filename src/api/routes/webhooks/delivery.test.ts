@@ -39,6 +39,11 @@ function marketWithOrders(): FakeMarket {
   return market;
 }
 
+const readLatestOf = (market: FakeMarket) => async (after: number) => {
+  const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit: 1 });
+  return { rows, next: position(next) };
+};
+
 async function deliverWithFailovers(market: FakeMarket, random: Random, until: number): Promise<string[]> {
   const received: string[] = [];
   const running = new Set<Delivery>();
@@ -60,7 +65,7 @@ async function deliverWithFailovers(market: FakeMarket, random: Random, until: n
         const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit });
         return { rows, next: position(next) };
       },
-      readLatest: () => assert.fail("no change names a customer"),
+      readLatest: readLatestOf(market),
       onFailing: () => {},
       onRecovered: () => {},
     });
@@ -115,7 +120,7 @@ function createDelivery(
       const { rows, next = 0 } = market.rows({ ...allChangesQuery, after, limit: 5 });
       return { rows, next: position(next) };
     },
-    readLatest: () => assert.fail("no change names a customer"),
+    readLatest: readLatestOf(market),
     onFailing: () => {},
     onRecovered: () => {},
   });
