@@ -496,6 +496,36 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     },
   );
 
+  await t.test("the advice fits how the order was paid", async () => {
+    const { number } = await api("POST", "orders", { ...teapot, reference: "pi_typo" });
+    const order = `orders/${number}`;
+    await page.goto(`${market.url}/office#/${order}`);
+    const advises = async (outcome: object, text: RegExp): Promise<void> => {
+      const { version } = await api("GET", `${order}/purchase`);
+      await api("POST", `${order}/purchase/outcome`, { version, amountMinor: 6_400, ...outcome });
+      await page.reload();
+      await unsettled.getByText(text).waitFor();
+    };
+    await advises({ outcome: "unknown", amountMinor: 0 }, new RegExp(`Check “pi_typo” on #${number}`));
+    await advises({ outcome: "failed" }, /reported on .* To have it checked again/);
+    await advises({ outcome: "shortfall" }, /keep the money, record it with “Refund”/);
+    await enter(order, "Edit payment", { Note: "Check again" });
+    await review();
+    assert.equal((await save("Save")).reference, "pi_typo");
+    assert.equal((await api("GET", `${order}/purchase`)).payout.current, false);
+    await api("POST", `${order}/payment`, { paid: "unpaid" });
+    await advises({ outcome: "shortfall" }, /has not paid €64\.00\. Collect it/);
+    await api("POST", `${order}/payment`, { paid: "elsewhere" });
+    await page.reload();
+    await enter(order, "Return units", { Teapot: "1" });
+    assert.match(await review(), /cannot refund €64\.00 of this\. Hand that over/);
+    await save("Return them");
+    await enter(order, "Correct", {});
+    await dialog.getByLabel("Paid elsewhere:").check();
+    assert.match(await review(), /has not paid these €64\.00/);
+    await save("Correct");
+  });
+
   await t.test("drawn returns and refunds record the rows that they showed", async () => {
     const random = seededRandom(testSeed);
     const discount = { kind: "discount", amountMinor: -integerBetween(random, 1, 999) };

@@ -1,4 +1,5 @@
 /** Says why a purchase's money needs staff, and what they can do about it. */
+import { formatDateTime } from "./days.ts";
 import type { Api, Office } from "./office.ts";
 
 export type Need = NonNullable<Api["Purchase"]["need"]>;
@@ -21,7 +22,7 @@ const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [str
   ],
   shortfall: [
     `The provider holds ${amount} too little.`,
-    "Record a missing payment with “Edit payment”, record a refund that was made in the dashboard, or correct one that is wrongly marked as paid elsewhere. If the buyer may keep the money, settle by hand.",
+    "Record a missing payment with “Edit payment”, record a refund that was made in the dashboard, or correct one that is wrongly marked as paid elsewhere. If the buyer may keep the money, record it with “Refund”, so that the reports count it. Do not pay it again.",
   ],
   surplus: [
     `The provider holds ${amount} too much, from a payment that exceeds the charge. Payouts wait.`,
@@ -41,6 +42,14 @@ const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [str
   ],
   "missing-order": [`An order of an exchange is missing, so refunds of up to ${amount} wait.`, payByHand],
   reopened: [`It has changed since it was settled by hand, and ${amount} has become payable.`, payByHand],
+  "late-failure": [
+    `A transfer of ${amount} failed, which was not reported when this was settled by hand.`,
+    "Check whether that settlement covered it, and pay it only if not. Then settle by hand again.",
+  ],
+  "former-payment": [
+    `${amount} was refunded on a payment that this purchase no longer names. Payouts wait.`,
+    "If the old id was right, enter it again with “Edit payment”. Otherwise check in the dashboard who got that money, pay what the buyer is still owed, and settle by hand.",
+  ],
   owed: [
     `The buyer is still owed ${amount}, because a refund was reversed.`,
     "Press “Settle refund” on the order that has the reversed refund.",
@@ -55,7 +64,34 @@ const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [str
   ],
 });
 
-export function describeNeed({ reason, amountMinor }: Need, money: Office["money"]) {
+type Facts = Pick<Api["Purchase"], "payments" | "payout" | "unreferencedOrders">;
+
+/** A program reports only that it cannot read the payments, so all ids are named unless one is missing. */
+function suspectPayments({ payments = [], unreferencedOrders }: Facts): string {
+  if (unreferencedOrders.length > 0) return `No id is stored for #${unreferencedOrders.join(", #")}.`;
+  const named = payments.filter(({ paid }) => paid === "provider");
+  return `Check ${named.map(({ order, reference }) => `“${reference}” on #${order}`).join(" and ") || "the ids"}.`;
+}
+
+export function describeNeed({ reason, amountMinor }: Need, facts: Facts, money: Office["money"]) {
+  const { payments = [], payout } = facts;
   const [problem, remedy] = textsFor(money(amountMinor))[reason];
+  const unpaidMinor = payments.reduce((sum, one) => sum + (one.paid === "unpaid" ? one.amountMinor : 0), 0);
+  if (reason === "shortfall" && amountMinor <= unpaidMinor)
+    return {
+      problem: `The buyer has not paid ${money(amountMinor)}.`,
+      remedy: "Collect it, and record it with “Edit payment”. Or cancel the order.",
+    };
+  if (reason === "no-payment")
+    return {
+      problem: amountMinor > 0 ? problem : "The provider does not know a payment's id.",
+      remedy: `${suspectPayments(facts)} ${remedy}`,
+    };
+  // A refund in the dashboard changes nothing in the market, so it may not wake the program.
+  if (payout && ["failed", "refused", "surplus"].includes(reason))
+    return {
+      problem,
+      remedy: `This was reported on ${formatDateTime(payout.at)}, so first check that nobody has refunded it since. ${remedy} To have it checked again, save “Edit payment” on the first order unchanged, with a note.`,
+    };
   return { problem, remedy };
 }

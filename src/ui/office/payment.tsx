@@ -156,7 +156,8 @@ export function SettleByHandDialog({
         <p>
           First pay or collect what is open. This records that nobody owes anything for #{orders.join(", #")}.{" "}
           <strong>Your shop's program will never pay out for this purchase again</strong>, so you must pay
-          later refunds yourself. This cannot be undone.
+          later refunds yourself. This cannot be undone. It changes no report, so first record a refund for
+          any money that the buyer keeps.
         </p>
         <NoteField />
       </DialogButton>

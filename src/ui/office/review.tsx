@@ -1,7 +1,14 @@
 /** The second step of the dialogs that move money: the amounts are shown first, and only what was shown is saved. */
 import type { JSX } from "preact";
 import type { PreparedChange } from "./forms.tsx";
-import { hasConnectorRules, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
+import {
+  type Api,
+  hasConnectorRules,
+  type Office,
+  type Order,
+  RequestRefusedError,
+  useOffice,
+} from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
 import {
@@ -73,9 +80,30 @@ export const refundInstruction = ({ money }: Office, minor: number): string =>
     ? "Nothing is to be refunded."
     : `Refund ${money(minor)} with your payment provider, unless your shop does that by itself.`;
 
-function payoutInstruction(office: Office, { payoutMinor, paidElsewhere }: RecordedRefund): string {
+/** The part of a payout that the provider cannot make, because the buyer paid elsewhere. */
+function beyondProvider(
+  { payments = [], providerBalanceMinor }: Api["Purchase"],
+  payoutMinor: number,
+): number {
+  if (providerBalanceMinor === undefined || !payments.some(({ paid }) => paid === "elsewhere")) return 0;
+  return Math.max(0, payoutMinor - Math.max(0, providerBalanceMinor));
+}
+
+function payoutInstruction(
+  office: Office,
+  purchase: Api["Purchase"],
+  { payoutMinor, paidElsewhere }: RecordedRefund,
+): string {
+  const { providerBalanceMinor = 0, payout } = purchase;
+  const byHandMinor = beyondProvider(purchase, payoutMinor);
+  if (byHandMinor > 0)
+    return `The buyer paid elsewhere, so your payment provider cannot refund ${office.money(byHandMinor)} of this. Hand that over yourself, and ${byHandMinor < payoutMinor ? "settle by hand once the provider has refunded the rest" : "mark the refund as paid elsewhere"}.`;
+  const failedMinor = payout?.current && payout.outcome === "failed" ? payout.amountMinor : 0;
+  const unpaidMinor = Math.max(failedMinor, -providerBalanceMinor);
   if (payoutMinor < 0)
-    return `If your payment provider has paid the old refund, the buyer has ${office.money(-payoutMinor)} too much.`;
+    return -payoutMinor <= unpaidMinor
+      ? `As far as is known, your payment provider has not paid these ${office.money(-payoutMinor)}, and no longer has to.`
+      : `If your payment provider has paid the old refund, the buyer has ${office.money(-payoutMinor)} too much.`;
   return paidElsewhere && payoutMinor === 0
     ? "It is paid elsewhere: do not pay it again."
     : refundInstruction(office, payoutMinor);
@@ -92,8 +120,11 @@ export async function reviewRefund(
   const { order, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
     isCheckedByMarket: hasConnectorRules(office),
   });
+  const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
   const instruction = (refund: RecordedRefund): string =>
-    type === "buy" ? payoutInstruction(office, refund) : `Reclaim ${office.money(refund.refundMinor)}.`;
+    type === "buy"
+      ? payoutInstruction(office, purchase, refund)
+      : `Reclaim ${office.money(refund.refundMinor)}.`;
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
     const remedy =
       exchangedFor === undefined
@@ -104,7 +135,9 @@ export async function reviewRefund(
   return {
     summary: [
       <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
-      (kind === "correction" || shown.paidElsewhere) && <p>{instruction(shown)}</p>,
+      (kind === "correction" || shown.paidElsewhere || beyondProvider(purchase, shown.payoutMinor) > 0) && (
+        <p>{instruction(shown)}</p>
+      ),
       advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {

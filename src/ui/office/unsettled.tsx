@@ -44,8 +44,8 @@ export function UnsettledScreen(): JSX.Element {
             <>
               <DataTable
                 label="Unsettled money"
-                rows={rows.flatMap(({ orders, need }) =>
-                  need ? { orders, ...describeNeed(need, money) } : [],
+                rows={rows.flatMap(({ orders, need, ...facts }) =>
+                  need ? { orders, ...describeNeed(need, facts, money) } : [],
                 )}
                 empty={
                   next === undefined
@@ -70,7 +70,7 @@ export function UnsettledScreen(): JSX.Element {
 export function UnsettledMoney({ order, purchase }: PurchaseProps): JSX.Element | false {
   const { money } = useOffice();
   const { need, sharedWith = [], settledByHand } = purchase;
-  const texts = need && describeNeed(need, money);
+  const texts = need && describeNeed(need, purchase, money);
   const note = !settledByHand?.current && order.payoutNote;
   const isShared = sharedWith.length > 0 && !settledByHand;
   const reversed = refundRows(order).filter((row) => row.owedMinor);
@@ -90,7 +90,8 @@ export function UnsettledMoney({ order, purchase }: PurchaseProps): JSX.Element 
         {isShared && (
           <p>
             The same payment's id is on {orderLinks(sharedWith)}. No refund is paid out until that is
-            corrected.
+            corrected. If that order is not found, a restore has dropped it: look it up in dropped-orders.csv,
+            and save “Edit payment” here, even with the same id.
           </p>
         )}
         <div class="row">
@@ -119,9 +120,9 @@ export function UnsettledWarning(
         (rows.length > 0 || next !== undefined) && (
           <div class="card stack unsettled" role="alert">
             <strong>Settle the money first. Without the payments' ids, no program can pay it out.</strong>
-            {rows.map(({ orders, need }) => (
+            {rows.map(({ orders, need, ...facts }) => (
               <p>
-                #{orders.join(", #")}: {need && describeNeed(need, money).problem}
+                #{orders.join(", #")}: {need && describeNeed(need, facts, money).problem}
               </p>
             ))}
             {next !== undefined && <p>Older orders are not checked.</p>}
