@@ -30,7 +30,12 @@ for (const path of globSync("src/**/*.d.ts", { cwd: built })) {
   const file = join(built, path);
   // Remove `#private` from the type declarations. With it, TypeScript would treat the client classes of `bazaar` and
   // `bazaar-client` as incompatible.
-  writeFileSync(file, readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, ""));
+  const declarations = readFileSync(file, "utf8").replace(/^ *#private;\r?\n/gm, "");
+  // The generated types are deeply nested, so tabs make the client's package much smaller.
+  writeFileSync(
+    file,
+    declarations.replace(/^( {4})+/gm, (spaces) => "\t".repeat(spaces.length / 4)),
+  );
   cpSync(file, join(commonjsDirectory, path));
 }
 writeFileSync(join(commonjsDirectory, "package.json"), '{ "type": "commonjs" }\n');

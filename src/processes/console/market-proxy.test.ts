@@ -3,7 +3,16 @@ import { test } from "node:test";
 import { isAllowedConsoleCall } from "./market-proxy.ts";
 
 test("the console's allowlist includes the calls that the order page makes, and excludes calls that manage API keys or access", () => {
-  for (const action of ["cancel", "return", "refunds", "exchange", "fulfillments", "fulfillments/cancel"])
+  for (const action of [
+    "cancel",
+    "return",
+    "refunds",
+    "exchange",
+    "payment",
+    "purchase/settle",
+    "fulfillments",
+    "fulfillments/cancel",
+  ])
     assert.ok(isAllowedConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
   assert.ok(isAllowedConsoleCall("PATCH", "-/orders/7", "stocks"));
   for (const path of ["-/keys", "-/access", "-/orders/7/../../keys"])
