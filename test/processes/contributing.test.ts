@@ -49,7 +49,7 @@ function pasteExample(copy: string): void {
     /^] as const/m,
     "notes",
   );
-  edit("src/app/policies.ts", "", /cancel: \[]/, '"add-note": [],');
+  edit("src/app/policies.ts", "", /found: \[]/, '"add-note": [],');
   edit("src/api/routes/index.ts", 'import { api as notes } from "./notes/api.ts";', /^];/m, "notes");
 }
 

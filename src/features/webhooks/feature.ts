@@ -14,7 +14,7 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { singleItemWork } from "../../market/values/work.ts";
 import { accessSince, allocationsSince, connectorsSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
-import { intervene, retryAll } from "./interventions.ts";
+import { hasFailed, intervene, retryAll } from "./interventions.ts";
 import { secretOverlapSeconds } from "./overlap.ts";
 import { changeId, progressOf } from "./progress.ts";
 import { expireWebhookClaims, recordReport, webhookReport } from "./reports.ts";
@@ -117,7 +117,7 @@ const interveneCommand = command({
   decide(transaction, { webhook: id, change, action }) {
     const found = rowsOf(transaction.market, webhooksTable).get(id);
     if (found === undefined) return { reason: "webhook-not-found" } as const;
-    if (!progressOf(found).pending.some((one) => one.id === change && one.failure !== undefined))
+    if (!progressOf(found).pending.some((one) => one.id === change && hasFailed(one)))
       return { reason: "change-not-failing" } as const;
     const webhook = intervene(found, action, transaction.market.position, change);
     putRow(transaction, webhooksTable, webhook);

@@ -10,6 +10,9 @@ function withoutReceiverFailure(row: WebhookRow): WebhookRow {
   return failure?.error === stoppedByRestoreError ? row : cleared;
 }
 
+/** A resume or a move clears a change's failure, but the operator may skip it before it has failed again. */
+export const hasFailed = ({ failure, retry }: PendingChange): boolean => (failure ?? retry) !== undefined;
+
 /** Replaces each failing change with what `edit` returns. `now` is the command's position. */
 function editFailing(
   row: WebhookRow,
@@ -17,9 +20,7 @@ function editFailing(
   edit: (change: PendingChange) => readonly PendingChange[],
 ): WebhookRow {
   const progress = progressOf(row);
-  const pending = progress.pending.flatMap((change) =>
-    change.failure === undefined ? change : edit(change),
-  );
+  const pending = progress.pending.flatMap((change) => (hasFailed(change) ? edit(change) : change));
   return withProgress(withoutReceiverFailure(row), { ...progress, pending, intervention: now });
 }
 
