@@ -85,7 +85,7 @@ test("once a market requires API keys for orders, replicas and catalogs refuse a
   // It connects after the market has adopted newer rules, so it cannot decode orders. The stock shows that it places them.
   const stock = async (): Promise<unknown> => dataOf(await call(`${market.url}/stocks/FishCo`)).quantity;
   await eventually("an order while the market is open", async () => {
-    await call(`${early}/orders`, { ...order, headers: { "idempotency-key": "first" } });
+    await call(`${early}/orders`, { ...order, key: "first" });
     return (await stock()) === 999;
   });
   assert.deepEqual((await statuses(early)).slice(1, 4), [200, 200, 200]);
