@@ -31,6 +31,10 @@ async function changeOnce(a: Attempt, i: number): Promise<void> {
 }
 
 export const orderCases: Cases = {
+  "order-not-found on forget": async (a) => {
+    await a.refused(/There is no order 999999/, { customer: undefined, order: 999_999 });
+    await a.retry({ order: (await a.ok("POST /orders", a.units(1))).number });
+  },
   "order-not-found": wrongParameter(999_999, /There is no order 999999/),
   "already-cancelled on refunds": async (a) => {
     await a.order("cancel");

@@ -101,6 +101,10 @@ export const purchaseCases: Cases = {
     /no such hold/,
     () => ({ offer: undefined }),
   ),
+  "hold-not-found on forget": async (a) => {
+    await a.refused(/no such hold/, { customer: undefined, hold: unknownId });
+    await a.retry({ hold: (await a.ok("POST /holds", a.units(1))).id });
+  },
   "hold-not-found": wrongParameter(unknownId, /no such hold/),
   "hold-expired": async (a) => {
     await holdOf(a);

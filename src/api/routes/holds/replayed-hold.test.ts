@@ -108,7 +108,8 @@ async function repeatAfterEachStep(world: World, history: readonly (Request | nu
         if (n !== erasedAt) continue;
         earlier.expected = without(earlier.expected, ["customer", "reference", "holdReference", "metadata"]);
         // These optional fields are shown only while an order has details, such as metadata.
-        earlier.mayDiffer = ["grandTotalMinor", "refundedMinor"];
+        // A payment's callback shows the current order, whose revision the erasure raises.
+        earlier.mayDiffer = ["grandTotalMinor", "refundedMinor", "revision"];
       }
       if (step.path.startsWith("/holds")) sent.push({ repeat, expected: first, mayDiffer: [] });
     }

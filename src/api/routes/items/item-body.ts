@@ -249,11 +249,20 @@ const cleanedTextSchemas: TextSchemas = { name: newName, other: newText };
 
 export const newItemBody = annotate(newItemSchema(cleanedTextSchemas), {
   title: "NewItem",
-  dependentRequired: { options: ["product"], location: ["quantity"] },
+  dependentRequired: { location: ["quantity"] },
+  // A field that is `null` counts as absent.
+  dependentSchemas: {
+    options: {
+      anyOf: [
+        { properties: { options: { type: "null" } } },
+        { required: ["product"], properties: { product: { type: "string" } } },
+      ],
+    },
+  },
   not: {
     oneOf: [
       { required: ["quantity", "locations"] },
-      { properties: { quantity: false, locations: false, uses: false } },
+      { properties: { quantity: false, locations: false, uses: { type: "null" } } },
     ],
   },
   examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],

@@ -303,7 +303,7 @@ const allKeysOptional = { requiredKeys: [] };
 const locationNames = fc.constantFrom<unknown>("north", 7);
 const arbitraryLinkFields = {
   product: fc.constantFrom<unknown>("Air", null, 7),
-  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, ["42"]),
+  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, ["42"], null),
   uses: fc.constantFrom<unknown>([{ name: "Hall" }], [{ id: 1, units: 2 }], [{ id: 1, sku: "7" }], [], null),
   location: locationNames,
 };
