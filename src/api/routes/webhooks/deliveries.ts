@@ -143,7 +143,7 @@ export class Deliveries {
    * Returns a function that reads the next page of the change feed. If the last page was empty and the market is idle,
    * that function does not poll: it first sleeps until a new change or the next periodic check wakes it.
    */
-  #createPageReader(): (after: Position) => Promise<ChangePage | undefined> {
+  #createPageReader(limit: number): (after: Position) => Promise<ChangePage | undefined> {
     let hasCaughtUp = false;
     return async (after) => {
       if (hasCaughtUp && this.#owner.replicas.isWorkIdle) {
@@ -151,9 +151,9 @@ export class Deliveries {
         await this.#wakeUp.promise;
         // Read up to the leader's position, because a follower may not yet have applied the change that the leader
         // announced.
-        if (!this.#owner.replicas.isWorkIdle) return await this.#readLatest(after);
+        if (!this.#owner.replicas.isWorkIdle) return await this.#readLatest(after, limit);
       }
-      const page = await readFeedPage(this.#owner, after, after);
+      const page = await readFeedPage(this.#owner, after, after, limit);
       // The encoded rows begin with their count, so a first byte of 0 means an empty page.
       hasCaughtUp = page?.rows[0] === 0;
       return page;
@@ -284,10 +284,12 @@ export class Deliveries {
         "webhook-signature": secrets.map((secret) => signDelivery(secret, id, timestamp, body)).join(" "),
       });
     };
+    const { page, pagePerRequest, longestPage } = webhookLimits;
+    const limit = Math.min(Math.max(page, pagePerRequest * (row.options?.concurrency ?? 1)), longestPage);
     const delivery = new Delivery(row, {
       ...{ renderer, post, random, now, wallClock },
-      readPage: this.#createPageReader(),
-      readLatest: (after) => this.#readLatest(after),
+      readPage: this.#createPageReader(limit),
+      readLatest: (after) => this.#readLatest(after, limit),
       onFailing: (error) => emit({ kind: "webhook-failing", webhook, error }),
       onRecovered: () => emit({ kind: "webhook-recovered", webhook }),
     });
@@ -312,9 +314,11 @@ export class Deliveries {
     this.#endedDeliveryCounts.failed += running.delivery.attemptCounts.failed;
   }
 
-  async #readLatest(after: Position): Promise<ChangePage | undefined> {
+  async #readLatest(after: Position, limit: number): Promise<ChangePage | undefined> {
     const barrier = await askReplicas(this.#owner, { kind: "position" }, { kind: "latest" }, "leader");
-    return barrier.kind === "rows" ? await readFeedPage(this.#owner, after, barrier.position) : undefined;
+    return barrier.kind === "rows"
+      ? await readFeedPage(this.#owner, after, barrier.position, limit)
+      : undefined;
   }
 }
 

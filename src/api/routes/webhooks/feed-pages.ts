@@ -19,9 +19,10 @@ export function readFeedPage(
   { replicas, now }: FeedSource,
   after: Position,
   atLeast: Position,
+  limit: number = webhookLimits.page,
 ): Promise<ChangePage | undefined> {
   const withinMs = requestTimeouts.readDeadlineMs;
-  const query = { kind: "changes", after, limit: webhookLimits.page, withinMs } as const;
+  const query = { kind: "changes", after, limit, withinMs } as const;
   return new Promise((resolve) => {
     replicas.askList(query, freshnessAt(atLeast), now() + withinMs, (found) => {
       const isPage = found.kind === "rows" && found.next !== undefined;

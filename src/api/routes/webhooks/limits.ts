@@ -11,6 +11,9 @@ export const webhookLimits = {
   idleMs: 500,
   /** How many changes are read in one page. */
   page: 100,
+  /** With concurrency, a page has this many changes for each request in flight, so that a slow read still feeds them all. */
+  pagePerRequest: 5,
+  longestPage: 1_000,
   /** A longer change is not kept in memory while it waits, but is read again. */
   keptCharacters: 8_192,
   /** A removal stops counting its undelivered changes here, so that it is answered soon. */
