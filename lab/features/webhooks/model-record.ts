@@ -1,7 +1,10 @@
 /** What a run records about a webhook, for the judge in model-deliveries.ts. Times are virtual milliseconds. */
 
 type OrderFields = Partial<
-  Record<"fulfillment" | "refund" | "reversal" | "changed" | "returned", { readonly number: number }>
+  Record<
+    "fulfillment" | "refund" | "reversal" | "changed" | "returned" | "payment" | "settled",
+    { readonly number: number }
+  >
 >;
 
 /** The fields that the judge reads of a change's JSON. */

@@ -21,8 +21,10 @@ const orderNumberOf = ({
   reversal,
   changed,
   returned,
+  payment,
+  settled,
 }: FeedChange): number | undefined =>
-  (order ?? fulfillment ?? refund ?? reversal ?? changed ?? returned)?.number;
+  (order ?? fulfillment ?? refund ?? reversal ?? changed ?? returned ?? payment ?? settled)?.number;
 
 export function wantedChanges({ id, options }: WebhookRecord, feed: readonly FeedChange[]): Predecessors {
   const holdsByOrder = new Map(feed.map(({ hold }) => [hold?.order, hold?.id]));
