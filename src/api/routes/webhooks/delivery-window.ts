@@ -15,7 +15,7 @@ import {
 import type { WebhookOptions, WebhookRow } from "../../../features/webhooks/tables.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { RenderedChange } from "../../http/pages/render-change-page.ts";
-import { isWanted, sequencesOf } from "./event-types.ts";
+import { awaitedSequencesOf, isWanted, sequencesOf } from "./event-types.ts";
 import { webhookLimits } from "./limits.ts";
 import { lastingMessage, type WebhookMessage } from "./messages.ts";
 
@@ -85,7 +85,8 @@ export class DeliveryWindow {
     const { id, kind, row } = rendered;
     if (this.#isSettledInMarket(id, place)) return;
     const [sequences, mustBeSent] = [sequencesOf(this.#options, rendered), isWanted(this.#options, rendered)];
-    const blockers = new Set(sequences.map((name) => this.#lastInSequence.get(name)));
+    const awaited = [...sequences, ...awaitedSequencesOf(this.#options, rendered)];
+    const blockers = new Set(awaited.map((name) => this.#lastInSequence.get(name)));
     // An unwanted confirmation still keeps the changes of its order behind those of its hold.
     if (!mustBeSent && blockers.size === 1) return;
     blockers.delete(undefined);

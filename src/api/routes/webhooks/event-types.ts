@@ -79,7 +79,7 @@ export function isWanted(
 
 /**
  * Names the sequences of a change. It is sent only when the earlier changes in each of them are settled. A confirmation
- * joins its hold's sequence to its order's, and an exchange those of its two orders.
+ * joins its hold's sequence to its order's.
  */
 export function sequencesOf(
   { concurrency }: WebhookOptions,
@@ -94,6 +94,14 @@ export function sequencesOf(
   const holds = row.changes.flatMap((other) =>
     "hold" in other && other.hold.end?.order === number ? formatHash(other.hold.hold) : [],
   );
-  const exchange = change.order.details?.exchange;
-  return [`${number}`, ...holds, ...(exchange === undefined ? [] : [`${exchange.of}`])];
+  return [`${number}`, ...holds];
+}
+
+/** An exchange's new order also waits for the order that it replaces, but does not hold up that order's later changes. */
+export function awaitedSequencesOf(
+  { concurrency }: WebhookOptions,
+  { change }: RenderedChange,
+): readonly string[] {
+  const exchange = change.kind === "order-placed" ? change.order.details?.exchange : undefined;
+  return exchange === undefined || concurrency === undefined ? [] : [`${exchange.of}`];
 }
