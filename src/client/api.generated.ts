@@ -1368,8 +1368,8 @@ export interface components {
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
             }[];
-            /** @description What `references` was before each correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it. */
-            readonly formerReferences?: readonly (readonly string[])[];
+            /** @description The ids that `references` had before any correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it. */
+            readonly formerReferences?: readonly string[];
             /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
             readonly sharedWith?: readonly number[];
             /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not. */

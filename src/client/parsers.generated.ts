@@ -814,7 +814,7 @@ export const optionalOfPurchase = {
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),
-  formerReferences: f.each(f.each(f.text)),
+  formerReferences: f.each(f.text),
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
   confirmedMinor: f.integer,

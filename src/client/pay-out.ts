@@ -165,7 +165,7 @@ function planPayout(
 /** Reads the payments that corrections have removed. It asks for each alone, so that a mistyped id hides no other. */
 async function readRemovedPayments(purchase: Purchase, provider: PaymentProvider): Promise<Payments> {
   const removed: ProviderPayment[] = [];
-  for (const reference of new Set(purchase.formerReferences?.flat()))
+  for (const reference of purchase.formerReferences ?? [])
     if (!purchase.references.includes(reference))
       removed.push(...((await provider.payments({ ...purchase, references: [reference] })) ?? []));
   return removed;

@@ -64,8 +64,7 @@ export async function settlePayment(
   }
   const { order } = result;
   // The service stores references in Unicode NFC.
-  if ([order.reference, order.originalReference].includes(payment.reference.normalize("NFC")))
-    return { outcome: "ordered", order };
+  if (order.reference === payment.reference.normalize("NFC")) return { outcome: "ordered", order };
   const became = `the hold became order ${order.number}`;
   if (order.reference === undefined)
     throw undecided(

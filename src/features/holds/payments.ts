@@ -8,7 +8,7 @@
 import { optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { currentDigest, referenceDigest } from "../../market/changes/order-payment.ts";
+import { wasCorrectedTo } from "../../market/changes/order-payment.ts";
 import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -75,7 +75,7 @@ const settleHoldCommandFields = {
    */
   recorded: excludeFromRetryHash(varint<Position>()),
   /** The order that another payment has made of the hold. Staff may since have corrected its payment to this one. */
-  order: excludeFromRetryHash(optional(128, varint<OrderNumber>())),
+  order: excludeFromRetryHash(optional(256, varint<OrderNumber>())),
 };
 export type Settlement = RecordOf<typeof settleHoldCommandFields>;
 
@@ -242,7 +242,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   // payment. The client can still detect a different payment by comparing the order's reference.
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   const state = order !== undefined && order === hold.end?.order && loadOrderState(transaction, order);
-  const isCorrectedId = state && currentDigest(state) === referenceDigest(reference);
+  const isCorrectedId = state && wasCorrectedTo(state, reference);
   if (hasFinalOutcome(hold) ? first === payment || isCorrectedId : changed === undefined)
     return settleHold(transaction, hold, request, payment);
   // Invalid amounts indicate a bug in the shop's program. Record no outcome for the payment, so that the shop can send

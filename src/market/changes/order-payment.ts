@@ -29,6 +29,10 @@ export function currentDigest(history: OrderHistory, before?: number): number | 
     : referenceDigest(reference);
 }
 
+/** Whether staff have ever named this payment as the order's, even if they have named another since. */
+export const wasCorrectedTo = (history: OrderHistory, reference: string): boolean =>
+  eventsOfKind(history, "payment-changed").some(({ digest }) => digest === referenceDigest(reference));
+
 /** Nobody can correct a dropped order, so it shares the payment until staff say again how this order was paid. */
 export const droppedSharerOf = (history: OrderHistory): OrderNumber | undefined =>
   lastStatement(history)?.droppedSharer;

@@ -10,6 +10,7 @@ import { ByteWriter } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
@@ -57,6 +58,9 @@ export type ChangeResult = ChangeStatus &
     | { readonly kind: "done"; readonly reply: Decision }
     | { readonly kind: "problem"; readonly problem: Problem }
   );
+
+/** Adapts an order's state to the request that it answers. */
+export type OrderView = (state: OrderState) => OrderState;
 
 /** Returns the number of the order that a write request placed, cancelled or returned, if there is one. */
 export function orderNumberOf(result: ChangeResult): number | undefined {
@@ -116,7 +120,7 @@ export function determineResult(
   { outcome, pending }: SubmissionResult,
   identity: RequestIdentity,
   then: (result: ChangeResult) => void,
-  showsCurrentOrder = false,
+  showCurrentOrder?: OrderView,
 ): void {
   const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
   if (reply?.kind === "replayed") {
@@ -134,7 +138,7 @@ export function determineResult(
           : { ...replyToResult(context, identity, whole), position, replayed: true },
       );
     if (earlier.kind !== "reply")
-      return fetchOrder(context, earlier, position, freshness, showsCurrentOrder, repeat);
+      return fetchOrder(context, earlier, position, freshness, showCurrentOrder, repeat);
     const view = getReplyView(context, earlier.reply);
     if (view?.complete === undefined) repeat(earlier.reply);
     else view.complete(earlier.reply, context, freshness, repeat);
@@ -149,7 +153,7 @@ export function determineResult(
     const order = findReferencedOrder(context, { kind: "reply", reply });
     if (order === undefined) then(replyToResult(context, identity, reply));
     else
-      fetchOrder(context, order, position, { kind: "at-least", position }, showsCurrentOrder, (placed) =>
+      fetchOrder(context, order, position, { kind: "at-least", position }, showCurrentOrder, (placed) =>
         then(
           placed === undefined
             ? failedResult(outcomeUnknown)
@@ -212,7 +216,7 @@ function tooOldResult(
  * number, so that the leader need not resend the orders of whole batches.
  *
  * The client gets the same reply as the first time, even if the order was cancelled since, so any replica that has
- * reached `position` can answer. But if `isCurrent` is set, a placed order is shown with its later cancellation and
+ * reached `position` can answer. But if `showCurrent` is set, a placed order is shown with its later cancellation and
  * returns.
  */
 function fetchOrder(
@@ -220,7 +224,7 @@ function fetchOrder(
   { kind, number }: Exclude<Outcome, { readonly kind: "reply" }>,
   position: Position,
   freshness: Freshness,
-  isCurrent: boolean,
+  showCurrent: OrderView | undefined,
   then: (reply: Decision | undefined) => void,
 ): void {
   const deadlineMs = context.now() + requestTimeouts.readDeadlineMs;
@@ -228,7 +232,7 @@ function fetchOrder(
     const state = found.kind === "rows" ? tryReadOrder(found.rows) : undefined;
     if (state === undefined) return then(undefined);
     const { order } = state;
-    if (kind === "order") return then({ kind: "placed", position, order, ...(isCurrent && state) });
+    if (kind === "order") return then({ kind: "placed", position, order, ...showCurrent?.(state) });
     const { cancellation, returns = [], events } = changesAsOf(state, position);
     return then({
       ...(events === undefined ? { kind: "returned" } : { kind: "order-state", events }),

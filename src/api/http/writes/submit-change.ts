@@ -23,6 +23,7 @@ import {
   determineResult,
   encodeCommand,
   markRepliesKeptOrDelivered,
+  type OrderView,
   orderNumberOf,
   rejectChange,
   renderResult,
@@ -54,10 +55,10 @@ export interface AnswerOptions {
   /** Reads `replyFields` that depend on the market's reply. The change is made, so if this fails, they are left out. */
   readonly readFields?: (reply: Decision) => Promise<object>;
   /**
-   * If set, the reply to a repeated request shows the order as it is now, including any cancellation or returns. By
-   * default it shows the order as it was placed.
+   * If set, the reply to a repeated request shows what this returns for the order as it is now, with any cancellation
+   * or returns. By default it shows the order as it was placed.
    */
-  readonly showsCurrentOrder?: boolean;
+  readonly showCurrentOrder?: OrderView;
   /** Overrides the renderer that would be chosen for the caller. */
   readonly renderer?: Renderer;
 }
@@ -69,7 +70,7 @@ export function submitChange(
   createCommand: CommandFactory,
   answering: AnswerOptions = {},
 ): void {
-  const { delayMs = 0, showsCurrentOrder, readFields } = answering;
+  const { delayMs = 0, showCurrentOrder, readFields } = answering;
   const nowMs = context.now();
   const identity = identifyRequest(context, http, nowMs, "single");
   if ("status" in identity) return rejectChange(context, http, identity, counts, 1);
@@ -89,7 +90,7 @@ export function submitChange(
         .then((replyFields) => answerChange(context, http, identity, result, { ...answering, replyFields }));
     };
     const conclude = (): void => {
-      runRequestStep(http, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
+      runRequestStep(http, () => determineResult(context, settlement, identity, answer, showCurrentOrder));
       // A result that is still missing now is being read from a replica.
       isReading = true;
     };

@@ -7,6 +7,8 @@ import { paymentDigest } from "../../../features/holds/payment-outcomes.ts";
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
+import { isErased, wasCorrectedTo } from "../../../market/changes/order-payment.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { connectorsSince, salesSince } from "../../../market/versions.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -35,6 +37,19 @@ function orderOfOtherPayment(
   return hold.marks?.payment === paymentDigest(hold, reference) ? {} : { order: hold.end.order };
 }
 
+/**
+ * A shop refunds a payment if the answer has another `reference`. So a payment that the order has ever named sees its
+ * own, whatever staff have corrected since.
+ */
+function orderForPayment(state: OrderState, reference: string | undefined): OrderState {
+  if (reference === undefined || state.events === undefined || isErased(state)) return state;
+  if (reference !== state.order.reference && !wasCorrectedTo(state, reference)) return state;
+  const events = state.events.map((event) =>
+    event.kind === "payment-changed" ? { ...event, texts: { ...event.texts, reference } } : event,
+  );
+  return { ...state, events };
+}
+
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
   const { context, http } = call;
   const { replicas } = context;
@@ -54,7 +69,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
           searched: position(searched),
           recorded: position(recorded),
         },
-        { showsCurrentOrder: true },
+        { showCurrentOrder: (state) => orderForPayment(state, request.reference) },
       ),
     );
   return replicas.ask(

@@ -53,13 +53,10 @@ export const api = featureApi({
           const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
           if (purchase.states.length === 0) return respondProblem(http, orderNotFound(parameter), headers);
           const shown = purchaseForApi(purchase, await readSharers(reads, purchase));
-          const lists = referencesBeforeCorrections(purchase.states);
           // The refunds of a payment that another purchase names belong to that purchase.
-          const own = new Set(lists.flat());
-          for (const id of own) if ((await readSharers(reads, purchase, [id])).length > 0) own.delete(id);
-          const former = lists
-            .map((list) => list.filter((id) => own.has(id)))
-            .filter(({ length }) => length > 0);
+          const former: string[] = [];
+          for (const id of referencesBeforeCorrections(purchase.states))
+            if ((await readSharers(reads, purchase, [id])).length === 0) former.push(id);
           const formerReferences = former.length > 0 ? former : undefined;
           const version = reads.hasRules(connectorsSince) ? shown.version : undefined;
           return respondData(http, JSON.stringify({ ...shown, version, formerReferences }), headers);

@@ -81,7 +81,7 @@ async function openShop(t: TestContext, received: Record<string, number>, option
   };
 }
 
-describe("purchases", { concurrency: true }, () => {
+describe("purchases", { concurrency: 4 }, () => {
   test("a shared payment stays shared after an erasure, and a correction wakes the other purchases", async (t) => {
     const { ok, refused, buy, cancel, state, pays, lists } = await openShop(t, { p: 64 });
     await buy("Teapot", "p");
@@ -214,18 +214,30 @@ describe("purchases", { concurrency: true }, () => {
     await pays(0, "settled 0", [46, 64]);
   });
 
-  test("settling a hold refuses neither its order's original payment nor the corrected one", async (t) => {
+  test("no series of corrections makes a shop refund a payment that its order has named", async (t) => {
     const { ok, state } = await openShop(t, {});
-    const { id } = await ok("POST /holds", { name: "Teapot", quantity: 1, customer: "ann" });
-    const settle = (reference: string) =>
-      ok(`POST /holds/${id}/confirm`, { ifExpired: "retake", reference }, { "idempotency-key": reference });
-    await settle("typo");
-    await state(0, "provider", "p");
-    for (const reference of ["p", "typo", "second"]) assert.equal((await settle(reference)).reference, "p");
-    const feed: { kind: string; reference?: string }[] = await ok("GET /changes?after=0");
+    const ids = ["a", "b", "c", undefined];
+    const series = ids.flatMap((first) => ids.map((second) => [first, second]));
+    for (const corrections of series) {
+      const { id } = await ok("POST /holds", { name: "Teapot", quantity: 1, customer: "ann" });
+      const settle = (reference: string, key = reference) =>
+        ok(`POST /holds/${id}/confirm`, { ifExpired: "retake", reference }, { "idempotency-key": id + key });
+      const { number } = await settle("a");
+      const named = new Set(["a"]);
+      for (const [step, corrected] of corrections.entries()) {
+        await state(number, corrected ? "provider" : "elsewhere", corrected);
+        if (corrected) named.add(corrected);
+        for (const reference of named)
+          for (const key of [reference, reference + step])
+            assert.equal((await settle(reference, key)).reference, reference, corrections.join());
+        assert.equal((await settle("second")).reference, corrected);
+        assert.equal((await ok(`GET /orders/${number}`)).reference, corrected);
+      }
+    }
+    const feed: { kind: string; reference?: string }[] = await ok("GET /changes?after=0&limit=1000");
     assert.deepEqual(
       feed.flatMap(({ kind, reference }) => (kind === "payment-refused" ? reference : [])),
-      ["second"],
+      series.map(() => "second"),
     );
   });
 

@@ -78,8 +78,8 @@ export const purchaseReply = namedSchema(
       ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "What `references` was before each correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it.",
-        array(array(string)),
+        "The ids that `references` had before any correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it.",
+        array(string),
       ),
       sharedWith: describe(
         `Up to ${sharersMax} orders of other purchases that name one of its payments, or did when a restore dropped them.`,

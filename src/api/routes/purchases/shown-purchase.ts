@@ -69,14 +69,14 @@ const wasEverPayable = (states: readonly OrderState[]): boolean =>
   payableAmount(states) > 0 || states.flatMap(refundSteps).some(({ kind }) => kind === "reversal");
 
 /** The references before each correction that may have followed or overtaken a transfer. */
-export function referencesBeforeCorrections(states: readonly OrderState[]): readonly (readonly string[])[] {
+export function referencesBeforeCorrections(states: readonly OrderState[]): readonly string[] {
   const corrections = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
-  const lists = [...new Set(corrections.map(({ position }) => position))]
+  const references = [...new Set(corrections.map(({ position }) => position))]
     .sort((a, b) => a - b)
     .map((position) => statesBefore(states, position))
     .filter(wasEverPayable)
-    .map(referencesOf);
-  return [...new Map(lists.map((list) => [JSON.stringify(list), list])).values()];
+    .flatMap(referencesOf);
+  return [...new Set(references)];
 }
 
 function figuresOf({ states, missingOrders }: PurchaseOrders, sharers: readonly number[]) {
