@@ -17,7 +17,7 @@ import { describeReference, itemReference, referenceText } from "../../market/it
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { isHidden, requiresShipping } from "../../market/items/item-table.ts";
 import { minRulesForTerms } from "../../market/items/item-terms.ts";
-import { laterTerms, type TermName } from "../../market/items/term-declarations.ts";
+import { optionalColumnTerms, type TermName } from "../../market/items/term-declarations.ts";
 import { type Item, resolveItem } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -238,13 +238,13 @@ function needsColumn(item: Item, term: TermName): boolean {
   return term === "hidden" ? isHidden(item) : item.terms?.[term] !== undefined;
 }
 
-/** Tells an export which optional columns it needs. Returns a boolean for each of `laterTerms`. */
+/** Tells an export which optional columns it needs. Returns a boolean for each of `optionalColumnTerms`. */
 const exportColumnsQuery = query({
   kind: "export-columns",
   code: 140,
   fields: {},
   row: boolean,
-  run: (market) => laterTerms.map((term) => market.items.some((item) => needsColumn(item, term))),
+  run: (market) => optionalColumnTerms.map((term) => market.items.some((item) => needsColumn(item, term))),
 });
 
 export const items = {

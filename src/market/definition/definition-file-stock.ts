@@ -3,7 +3,7 @@
 import { type ComponentsRequest, hasRepeatedName, type ProductRequest } from "../items/item-links.ts";
 import { defaultLocation } from "../items/item-stock.ts";
 import type { ItemTerms } from "../items/item-terms.ts";
-import { editableProductTerms } from "../items/term-declarations.ts";
+import { editableProductTermNames } from "../items/term-declarations.ts";
 import { foldName } from "../values/names.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { type ItemDefinition, type LocationDefinition, toStockFields } from "./definition.ts";
@@ -41,7 +41,7 @@ export class StockReader {
       const sells = fields.flag("sells", true);
       return { name: fields.newText("name"), sells };
     });
-    for (const fields of market.objects("products", ["name", ...editableProductTerms], itemsMax)) {
+    for (const fields of market.objects("products", ["name", ...editableProductTermNames], itemsMax)) {
       const name = foldName(fields.newText("name"));
       if (this.#products.has(name))
         fields.addProblem("name", "repeats the name of an earlier product; list each product once");

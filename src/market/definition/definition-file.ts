@@ -4,7 +4,7 @@
  */
 
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
-import { editableProductTerms, termNames } from "../items/term-declarations.ts";
+import { editableProductTermNames, termNames } from "../items/term-declarations.ts";
 import type { Mutable } from "../tables/rows.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { type CurrencySettings, currencySettingsFor, marketDecimals, toMinor } from "./currency.ts";
@@ -144,7 +144,7 @@ function readItems(
 
 const itemFields = [
   ...["name", "title", "topic", "sku", "price", "priceMinor", "quantity"],
-  ...new Set([...editableProductTerms, ...termNames, ...stockFields]),
+  ...new Set([...editableProductTermNames, ...termNames, ...stockFields]),
 ];
 
 function readItem(

@@ -6,7 +6,7 @@
 import { present } from "../../lib/assert.ts";
 import type { ItemLinks } from "./item-links.ts";
 import { type ItemTerms, type StoredTerms, stricterTerms } from "./item-terms.ts";
-import { isLowerBound, limitTerms, termKindOf } from "./term-declarations.ts";
+import { isLowerBound, limitTermNames, termKindOf } from "./term-declarations.ts";
 
 interface ItemWithTerms {
   readonly terms?: StoredTerms | undefined;
@@ -31,7 +31,7 @@ const ownAndProductTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
  */
 export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
   const terms = ownAndProductTerms(item);
-  const names = limitTerms.filter((name) => terms[name] !== undefined);
+  const names = limitTermNames.filter((name) => terms[name] !== undefined);
   return names.length === 0 ? undefined : Object.fromEntries(names.map((name) => [name, terms[name]]));
 }
 
@@ -42,7 +42,7 @@ export function inheritableTerms(item: ItemWithTerms): ItemTerms | undefined {
 export const termsImposedOnBundles = (item: ItemWithTerms): ItemTerms | undefined =>
   coversBundles(item) ? inheritableTerms(item) : undefined;
 
-const limitNames = limitTerms.filter((name) => termKindOf(name) === "count");
+const limitNames = limitTermNames.filter((name) => termKindOf(name) === "count");
 
 /**
  * Like `termsImposedOnBundles`, for one component of the bundle that has `uses`. Components that are variants of one

@@ -7,7 +7,7 @@ import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import {
   isLowerBound,
-  limitTerms,
+  limitTermNames,
   type TermName,
   type TermValue,
   type TermValues,
@@ -99,7 +99,7 @@ export function applyTermsChange(
 /** Combines an item's terms with its product's terms, taking the stricter value of each. */
 export function stricterTerms(own: ItemTerms = {}, shared: ItemTerms): ItemTerms {
   const terms = { ...shared, ...own };
-  for (const name of limitTerms) {
+  for (const name of limitTermNames) {
     const [first, second] = [own[name], shared[name]];
     if (first !== undefined && second !== undefined)
       terms[name] = (isLowerBound(name) ? Math.max : Math.min)(first, second);

@@ -74,11 +74,9 @@ export const termKindOf = (field: string): keyof TermValues | undefined =>
 
 export const isLowerBound = (name: TermName): boolean => termDeclarations[name].merge === "higher";
 
-export const limitTerms = termsWith("merge", "lower", "higher");
-export const productTerms = termsWith("merge", "lower", "higher", "own");
+export const limitTermNames = termsWith("merge", "lower", "higher");
+export const productTermNames = termsWith("merge", "lower", "higher", "own");
 /** The terms that requests and market files can give a product. Only an import can give it `requiresShipping`. */
-export const editableProductTerms: readonly TermName[] = productTerms.filter(
-  (name) => name !== "requiresShipping",
-);
+export const editableProductTermNames = productTermNames.filter((name) => name !== "requiresShipping");
 /** An export has a column for each of these terms only if some item needs it. */
-export const laterTerms = termNames.filter((name) => termDeclarations[name].since > 1);
+export const optionalColumnTerms = termNames.filter((name) => termDeclarations[name].since > 1);

@@ -2,7 +2,7 @@
 
 import type { JSX, RenderableProps } from "preact";
 import {
-  productTerms,
+  productTermNames,
   type TermName,
   termDeclarations,
   termsWith,
@@ -81,7 +81,7 @@ export function ItemFields({ item, children }: RenderableProps<{ item: Partial<A
           The terms below include those of the used items that cover bundles. To lift those, edit these items.
         </p>
       )}
-      {termFields(productTerms, item)}
+      {termFields(productTermNames, item)}
     </>
   );
 }

@@ -2,8 +2,8 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import {
-  editableProductTerms,
-  productTerms,
+  editableProductTermNames,
+  productTermNames,
   type TermName,
   termKindOf,
 } from "../../market/items/term-declarations.ts";
@@ -82,7 +82,7 @@ function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
         <Field label="Name" name="name" value={name} required />
       </DialogButton>
       <DialogButton label="Edit the terms" submit="Save" run={run}>
-        {termFields(editableProductTerms, product.data)}
+        {termFields(editableProductTermNames, product.data)}
       </DialogButton>
     </div>
   );
@@ -92,7 +92,7 @@ function ProductTermsOfSale({ name }: { readonly name: string }): JSX.Element {
         {(data) => (
           <DescriptionList
             kind="facts"
-            pairs={[["Variants", data.variants], ...termRows(productTerms, data)]}
+            pairs={[["Variants", data.variants], ...termRows(productTermNames, data)]}
           />
         )}
       </WhenLoaded>

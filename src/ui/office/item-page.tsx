@@ -3,7 +3,7 @@
  */
 
 import type { ComponentChildren, JSX } from "preact";
-import { productTerms, termsWith } from "../../market/items/term-declarations.ts";
+import { productTermNames, termsWith } from "../../market/items/term-declarations.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { type FormValues, noteFromForm } from "./form-values.ts";
@@ -182,7 +182,7 @@ function ItemDetails({ item }: { readonly item: Item }): JSX.Element {
               "Each unit uses",
               commaList(uses.map((used) => [`${formatInteger(used.units)} × `, itemLink(used)])),
             ],
-            ...termRows(productTerms, item),
+            ...termRows(productTermNames, item),
             [
               "Product limit",
               (item.productTerms?.maxPerOrder ?? item.productTerms?.maxPerCustomer) &&

@@ -5,11 +5,7 @@
 
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/items/item-links.ts";
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
-import {
-  productTerms as productTermNames,
-  type TermName,
-  termKindOf,
-} from "../../../market/items/term-declarations.ts";
+import { productTermNames, type TermName, termKindOf } from "../../../market/items/term-declarations.ts";
 import { newNameProblem, newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Pair } from "../../spreadsheets/cells/pair-list.ts";

@@ -2,7 +2,7 @@
 
 import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
-import { laterTerms } from "../../../market/items/term-declarations.ts";
+import { optionalColumnTerms } from "../../../market/items/term-declarations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
@@ -44,7 +44,7 @@ export async function* exportItems(
     reads.readFeatureRows({ kind: "export-columns" }, boolean, integritySince),
   ]);
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
-  const shownTerms = [...fixedSaleTermColumns, ...laterTerms.filter((_, i) => isNeeded[i])];
+  const shownTerms = [...fixedSaleTermColumns, ...optionalColumnTerms.filter((_, i) => isNeeded[i])];
   const requiresShipping = shownTerms.includes("requiresShipping");
   const links = hasLinks ? linkColumns : [];
   const formatCsvLine = csvLineFormatter(renderer.digits, { decimal });

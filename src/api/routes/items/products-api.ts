@@ -4,7 +4,7 @@
  */
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
-import { editableProductTerms } from "../../../market/items/term-declarations.ts";
+import { editableProductTermNames } from "../../../market/items/term-declarations.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
@@ -48,7 +48,7 @@ const productPathParameter: PathParameter<string> = {
 
 const productChangeFields = {
   name: optional(describe("The product keeps its terms, its customers' counts and its sale.", newName)),
-  ...termRequestFields(editableProductTerms),
+  ...termRequestFields(editableProductTermNames),
 };
 
 const productChangeBody = annotate(

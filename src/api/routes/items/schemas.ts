@@ -1,6 +1,6 @@
 /** The schemas of items in HTTP replies. */
 
-import { productTerms, termsWith } from "../../../market/items/term-declarations.ts";
+import { productTermNames, termsWith } from "../../../market/items/term-declarations.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -14,7 +14,7 @@ import {
 } from "../../http/schemas/replies.ts";
 import { termReplyFields } from "./term-schemas.ts";
 
-export const saleTermsReplyFields = termReplyFields(productTerms);
+export const saleTermsReplyFields = termReplyFields(productTermNames);
 
 const physicalStockFields = {
   committed: describe(

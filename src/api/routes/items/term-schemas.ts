@@ -47,20 +47,22 @@ const schemasByKind: Readonly<Record<keyof TermValues, readonly [request: Reader
 export const removableField = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
-function fieldsOf<Field>(
-  names: readonly TermName[],
+function fieldsOf<Name extends TermName, Field>(
+  names: readonly Name[],
   side: 0 | 1,
   create: (meaning: string, schema: Reader) => Field,
 ) {
-  const listed = (Object.keys(termMeanings) as TermName[]).filter((name) => names.includes(name));
+  const listed = (Object.keys(termMeanings) as Name[]).filter((name) => names.includes(name));
   const fieldOf = (name: TermName): Field =>
     create(
       termMeanings[name][side] ?? termMeanings[name][0],
       schemasByKind[termDeclarations[name].kind][side],
     );
-  return Object.fromEntries(listed.map((name) => [name, fieldOf(name)])) as Record<TermName, Field>;
+  return Object.fromEntries(listed.map((name) => [name, fieldOf(name)])) as Record<Name, Field>;
 }
 
 /** In these fields, `null` or `false` removes a term. */
-export const termRequestFields = (names: readonly TermName[]) => fieldsOf(names, 0, removableField);
-export const termReplyFields = (names: readonly TermName[]) => fieldsOf(names, 1, describe);
+export const termRequestFields = <Name extends TermName>(names: readonly Name[]) =>
+  fieldsOf(names, 0, removableField);
+export const termReplyFields = <Name extends TermName>(names: readonly Name[]) =>
+  fieldsOf(names, 1, describe);

@@ -7,7 +7,11 @@
 
 import { hash128 } from "../../../lib/hash128.ts";
 import { defaultLocation, netStockAdjustment, stockAt } from "../../../market/items/item-stock.ts";
-import { laterTerms, type TermName, termDeclarations } from "../../../market/items/term-declarations.ts";
+import {
+  optionalColumnTerms,
+  type TermName,
+  termDeclarations,
+} from "../../../market/items/term-declarations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { formatLinkCell, type LinkColumn, linkColumns } from "./link-columns.ts";
@@ -27,7 +31,7 @@ const markPattern = (term: TermName): string =>
  * Matches the start of an `as exported` cell: a `termMark` and a colon for each later term that the item had. This
  * prefix is the same in every version of the format.
  */
-const marksPattern = new RegExp(`^(?:(?:${laterTerms.map(markPattern).join("|")}):)*`);
+const marksPattern = new RegExp(`^(?:(?:${optionalColumnTerms.map(markPattern).join("|")}):)*`);
 
 const termMark = (term: string, cell: string | undefined): string | undefined =>
   cell && (cell === "yes" ? term : `${term}=${fingerprint(cell)}`);
@@ -68,7 +72,9 @@ function fingerprint(text: string | undefined): string {
 
 /** Builds an item's `as exported` cell. `market` identifies the market. */
 export function formatExportedCell(item: ItemRow, market: string): string {
-  const marks = laterTerms.flatMap((term) => termMark(term, formatSaleTermCell(term, item.terms)) ?? []);
+  const marks = optionalColumnTerms.flatMap(
+    (term) => termMark(term, formatSaleTermCell(term, item.terms)) ?? [],
+  );
   return [...marks, formatExportedFields(item, market)].join(":");
 }
 
@@ -130,7 +136,7 @@ export function parseExportedCell(cell: string): ExportedItem | undefined {
       return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
     },
     had: (field, text) =>
-      laterTerms.includes(field as TermName)
+      optionalColumnTerms.includes(field as TermName)
         ? termMark(field, text) === marks.split(":").find((mark) => mark.split("=")[0] === field)
         : fingerprint(text) === (fingerprints[fingerprintedFields.indexOf(field)] ?? fingerprint(undefined)),
   };

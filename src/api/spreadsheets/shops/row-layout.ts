@@ -3,7 +3,7 @@
  * Wherever a layout lists several headings, they are alternatives.
  */
 
-import { productTerms } from "../../../market/items/term-declarations.ts";
+import { productTermNames } from "../../../market/items/term-declarations.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { toSingleLine } from "../cells/fitted-text.ts";
 import { detectCellDecimalMark, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
@@ -296,7 +296,7 @@ export class LayoutReader implements ShopReader {
     if (optionList !== undefined || productKey(own.name ?? "") === productKey(name)) cells.name = "";
     // A variant's empty cells inherit from the product's first row. If that first row is itself a variant, its price is
     // never inherited, and its terms of sale are inherited only by rows without a name of their own.
-    const terms = product.isVariant && own.name ? [] : productTerms;
+    const terms = product.isVariant && own.name ? [] : productTermNames;
     const prices = product.isVariant ? [] : (["price", "priceMinor"] as const);
     for (const column of ["title", "topic", "currency", ...terms, ...prices] as const)
       cells[column] ||= shared[column] ?? "";
