@@ -97,7 +97,7 @@ function marketAsServer(market: Market, startSeconds: number, close: () => Promi
 }
 
 /** Builds a market definition with the given number of items. */
-function marketDefinition(items: number): object {
+export function marketDefinition(items: number): object {
   const all = Array.from({ length: items }, (_, i) => {
     return { name: `item ${i + 1}`, priceMinor: 100 + (i % 1_000), quantity: unitsPerItem };
   });
