@@ -67,13 +67,24 @@ const fieldSteps = fieldBlocks.map((block = "") => {
   return { path, table, block };
 });
 
+/** The same field once more, but an item's value overrides its product's. */
+const overridingSteps = fieldSteps
+  .filter(({ table }) => !table.endsWith("Refusals"))
+  .map((step) => ({
+    ...step,
+    block: step.block
+      .replaceAll("minPerOrder", "ownMinimum")
+      .replace(/\["min per order.*]/, '["own minimum"]')
+      .replace(/32768(.*)"higher"/, '16384$1"own"'),
+  }));
+
 function copyWithField(t: TestContext, steps: typeof fieldSteps): string {
   const copy = temporaryDirectory(t);
   for (const path of ["bin", "src", "package.json"])
     cpSync(join(root, path), join(copy, path), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
   for (const { path, table, block } of steps) {
-    const entries = new RegExp(`const ${table}\\b.*?\\n(?=[}\\]])`, "s");
+    const entries = new RegExp(`const ${table}\\b.*?\\n(?=[}\\]][; ])`, "s");
     writeFileSync(
       join(copy, path),
       readFileSync(join(copy, path), "utf8").replace(entries, (found) => found + block),
@@ -97,18 +108,23 @@ test("the type check reports each table that lacks a declared field or its refus
 });
 
 test("the examples pass the type check, and work", async (t) => {
-  const copy = copyWithField(t, fieldSteps);
+  const copy = copyWithField(t, [...fieldSteps, ...overridingSteps]);
   pasteExample(copy);
   const checked = await checkTypes(copy, ["src/api/routes/index.ts", ...fieldSteps.map(({ path }) => path)]);
   assert.equal(checked.code, 0, checked.stdout);
 
   const market = {
     ...{ name: "shop", resource: "items", currency: "EUR" },
-    products: [{ name: "Pen", minPerOrder: 5, coversBundles: true }],
+    products: [
+      { name: "Pen", minPerOrder: 5, coversBundles: true },
+      { name: "Cap", ownMinimum: 5, coversBundles: true },
+    ],
     items: [
       { name: "Red", price: 1, quantity: 50, product: "Pen", minPerOrder: 2 },
       { name: "Blue", price: 1, quantity: 50, product: "Pen" },
       { name: "Ink", price: 1, quantity: 50, minPerOrder: 777 },
+      { name: "Small", price: 1, quantity: 50, product: "Cap", ownMinimum: 2 },
+      { name: "Large", price: 1, quantity: 50, product: "Cap" },
     ],
   };
   writeFileSync(join(copy, "shop.json"), JSON.stringify(market));
@@ -143,6 +159,34 @@ test("the examples pass the type check, and work", async (t) => {
       );
       assert.equal((await send("POST", "/orders", { name, quantity })).error, undefined);
     }
+  });
+
+  await t.test("an item's own value overrides its product's, and bundles inherit neither", async () => {
+    for (const [name, quantity] of Object.entries({ Small: 2, Large: 5 })) {
+      assert.equal((await send("GET", `/items/${name}`)).data?.ownMinimum, quantity);
+      assert.equal(
+        (await send("POST", "/orders", { name, quantity: quantity - 1 })).error?.reason,
+        "too-few-units",
+      );
+      assert.equal((await send("POST", "/orders", { name, quantity })).error, undefined);
+    }
+    await send("POST", "/items", { name: "Gift", priceMinor: 1, uses: [{ name: "Large" }] });
+    assert.equal((await send("POST", "/orders", { name: "Gift", quantity: 1 })).error, undefined);
+  });
+
+  await t.test("a hold cannot shrink below the minimum", async () => {
+    const basket = (quantity: number) => ({
+      lines: [
+        { name: "Small", quantity: 2 },
+        { name: "Red", quantity },
+      ],
+    });
+    const path = `/holds/${(await send("POST", "/holds", basket(6))).data?.id}`;
+    assert.equal((await send("PATCH", path, basket(5))).error, undefined);
+    assert.partialDeepStrictEqual((await send("PATCH", path, basket(4))).error, {
+      reason: "too-few-units",
+      line: 1,
+    });
   });
 
   await t.test("an import of an export changes the minimum only if its cell was edited", async () => {

@@ -1,6 +1,6 @@
 /**
  * Replaces the lines of a hold atomically. Units that stay keep their price and their location. Only the added units
- * are checked, as if the removed units were already free. So a buyer can swap a size without racing other buyers.
+ * need stock and an open sale, and the removed units count as free. So a buyer can swap a size without racing others.
  */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
@@ -14,6 +14,7 @@ import { moveLine } from "../../market/stock/ledger.ts";
 import { joinLines, linePartsOf, type OrderLine, sliceLine } from "../../market/tables/order-line.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { countPurchases } from "../customers/purchases.ts";
+import { checkRemainingLines } from "../orders/check-terms-of-sale.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
 import { checkAndAllocateLines, totalPriceOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
@@ -75,11 +76,22 @@ export function changeHold(
     { ...hold, lines: wanted, ...(sourcing && { sourcing }) },
     basket,
   );
-  if ("reason" in added) return withRequestLineIndex(added, matches);
+  if ("reason" in added)
+    return withRequestLineIndex(
+      added,
+      matches.map((match) => (match.added ? 1 : 0)),
+    );
   const unplaced = [...added];
-  const lines = matches.flatMap((match) =>
+  const joined = matches.map((match) =>
     joinLines([...match.kept, ...unplaced.splice(0, match.added ? 1 : 0)]),
   );
+  const lines = joined.flat();
+  const tooFew = dropped.length === 0 ? undefined : checkRemainingLines(market, hold.customer, lines);
+  if (tooFew !== undefined)
+    return withRequestLineIndex(
+      tooFew,
+      joined.map(({ length }) => length),
+    );
   const tooLarge = checkHoldSize(market, hold, lines);
   if (tooLarge !== undefined) return tooLarge;
   for (const line of dropped) moveLine(transaction, line, "held", "free");
@@ -164,11 +176,11 @@ function sourcingForAddedUnits(
   return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
 }
 
-/** Converts the refusal's `line` from an index among the lines that add units to an index in the request. */
-function withRequestLineIndex(refusal: Refusal, matches: readonly LineMatch[]): Refusal {
+/** Converts the refusal's `line` to an index in the request. `counts` says how many checked lines each requested one has. */
+function withRequestLineIndex(refusal: Refusal, counts: readonly number[]): Refusal {
   if (!("line" in refusal) || refusal.line === undefined) return refusal;
-  const adding = [...matches.keys()].filter((line) => matches[line]?.added !== undefined);
-  return { ...refusal, line: adding[refusal.line] ?? 0 };
+  const origins = counts.flatMap((count, line) => new Array<number>(count).fill(line));
+  return { ...refusal, line: origins[refusal.line] ?? 0 };
 }
 
 function checkHoldSize(market: Market, hold: HoldRow, lines: readonly OrderLine[]): Refusal | undefined {

@@ -5,8 +5,14 @@
 
 import type { ItemId, Position } from "../../lib/units.ts";
 import type { Side } from "../../market/definition/definition.ts";
+import { ownAndProductTerms } from "../../market/items/bundle-terms.ts";
 import { isHidden } from "../../market/items/item-table.ts";
-import type { TermName } from "../../market/items/term-declarations.ts";
+import {
+  limitTermNames,
+  type TermDeclaration,
+  type TermName,
+  termDeclarations,
+} from "../../market/items/term-declarations.ts";
 import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
@@ -61,7 +67,29 @@ const termChecks: Readonly<Record<Exclude<TermName, "retired">, TermCheck | null
   maxPerOrder: checkPurchaseLimits,
   maxPerCustomer: checkPurchaseLimits,
 };
-const distinctChecks = [...new Set(Object.values(termChecks))].filter((check) => check !== null);
+
+/** The limits of all subjects apply together. Any other term is checked once, with the value that the line's item shows. */
+const withShownTerms =
+  (check: TermCheck): TermCheck =>
+  (market, request, line, { item, product }) =>
+    item.id === request.lines[line]?.id && (product === undefined || item.terms === undefined)
+      ? check(market, request, line, { key: item.id, item, terms: ownAndProductTerms(item) })
+      : undefined;
+
+function checksOf(isSelected: (name: TermName) => boolean): readonly TermCheck[] {
+  const checks = new Set<TermCheck>();
+  for (const [name, check] of Object.entries(termChecks) as [TermName, TermCheck | null][])
+    if (check !== null && isSelected(name))
+      checks.add(limitTermNames.some((limit) => limit === name) ? check : withShownTerms(check));
+  return [...checks];
+}
+
+const allChecks = checksOf(() => true);
+/** Fewer units can break any count but a maximum. */
+const checksAfterRemoval = checksOf((name) => {
+  const { kind, merge }: TermDeclaration = termDeclarations[name];
+  return kind === "count" && merge !== "lower";
+});
 
 /** Returns a refusal if any terms of sale forbid the line. */
 export function checkTermsOfSale(market: Market, request: TermsRequest, line: number): Refusal | undefined {
@@ -70,11 +98,26 @@ export function checkTermsOfSale(market: Market, request: TermsRequest, line: nu
   for (const subject of limitSubjectsOf(market, taken)) {
     if (subject.terms.retired && subject.item.id === id) return { reason: "item-retired", line, id, name };
     if (request.side === "sell") continue;
-    for (const check of distinctChecks) {
+    for (const check of allChecks) {
       const refusal = check(market, request, line, subject);
       if (refusal !== undefined) return refusal;
     }
   }
+  return undefined;
+}
+
+/** Returns a refusal if the lines that a hold has left after a removal break a term, such as a minimum. */
+export function checkRemainingLines(
+  market: Market,
+  customer: string | undefined,
+  lines: readonly OrderLine[],
+): Refusal | undefined {
+  for (const check of checksAfterRemoval)
+    for (const [line, remaining] of lines.entries())
+      for (const subject of limitSubjectsOf(market, remaining)) {
+        const refusal = check(market, { side: "buy", customer, lines, basket: undefined }, line, subject);
+        if (refusal !== undefined) return refusal;
+      }
   return undefined;
 }
 

@@ -12,6 +12,7 @@ import type { Actor } from "../changes/actor.ts";
 import { actor, actorCode, actorRecorded, withActors } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
+import { termDeclarations } from "../items/term-declarations.ts";
 import { buildRulesPerVersion, kernelRules, type RuleSet } from "../rules.ts";
 import type { Refused } from "../state/reply.ts";
 import {
@@ -30,6 +31,7 @@ import { itemsTable, sessionsTable } from "../tables/rows.ts";
 import { createRowHasher, type Table } from "../tables/table.ts";
 import { commandPosition, hash } from "../values/field-codecs.ts";
 import { storedReplyId } from "../values/request-id.ts";
+import * as namedVersions from "../versions.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { AccessControlRules, Feature } from "./feature.ts";
 import { kernelCommands } from "./kernel-commands.ts";
@@ -65,9 +67,8 @@ function createLookup<T extends { readonly name: string }>(described: readonly T
 }
 
 /**
- * Returns the newest rules version that any feature declares, in a rule set or in the `since` field of a table or
- * command. A `since` that is a function is ignored here, so every version that it returns must also appear in a rule
- * set.
+ * Returns the newest rules version in versions.ts, in a rule set, or in the `since` of a table, command or term. A
+ * `since` that is a function is ignored here, so it must return constants of versions.ts.
  */
 function latestRulesOf(features: readonly Feature[]): number {
   const versions = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])].flatMap(({ changes }) =>
@@ -75,6 +76,8 @@ function latestRulesOf(features: readonly Feature[]): number {
   );
   const parts = features.flatMap(({ tables, commands }) => [...tables, ...commands]);
   return Math.max(
+    ...Object.values(namedVersions),
+    ...Object.values(termDeclarations).map(({ since }) => since),
     ...versions.map(Number),
     ...parts.map(({ since }) => (typeof since === "number" ? since : 1)),
   );

@@ -22,7 +22,7 @@ export const coversBundles = ({ terms, links }: ItemWithTerms): boolean =>
   (terms?.coversBundles ?? links?.product?.terms?.coversBundles) === true;
 
 /** Combines an item's own terms of sale with those of its product. */
-const ownAndProductTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
+export const ownAndProductTerms = ({ terms = {}, links }: ItemWithTerms): ItemTerms =>
   links?.product?.terms === undefined ? terms : stricterTerms(terms, links.product.terms);
 
 /**

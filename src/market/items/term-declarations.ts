@@ -17,7 +17,7 @@ export interface TermValues {
   readonly text: string;
 }
 
-interface TermDeclaration {
+export interface TermDeclaration {
   readonly kind: keyof TermValues;
   /** The term's flag in encodings. 64 belongs to `countedSince`, and 128 announces the second flag byte. */
   readonly bit: 1 | 2 | 4 | 8 | 16 | 32 | 256 | 512 | 1024 | 2048 | 4096 | 8192 | 16384 | 32768;
