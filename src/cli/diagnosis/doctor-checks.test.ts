@@ -193,7 +193,7 @@ test("`doctor` reports each kind of fault exactly once, with the expected severi
       "warning webhooks: Deliveries to webhook 4 fail",
     ],
     [
-      { webhooks: [{ id: 4, status: "failed", error: "410" }] },
+      { webhooks: [{ id: 4, status: "failed", error: "410", behindSeconds: 601 }] },
       "warning webhooks: Nothing is delivered to webhook 4",
     ],
     [

@@ -72,8 +72,9 @@ function checkPendingBound({ id, pending = 0 }: WebhookFacts): Problem | undefin
   );
 }
 
-function checkLag({ id, behindSeconds = 0 }: WebhookFacts): Problem | undefined {
-  if (behindSeconds <= lagSecondsMax) return undefined;
+/** A stopped webhook is behind whatever its receiver does, and `checkFailures` reports it. */
+function checkLag({ id, status, behindSeconds = 0 }: WebhookFacts): Problem | undefined {
+  if (status === "failed" || behindSeconds <= lagSecondsMax) return undefined;
   return warning(
     `Webhook ${id} is behind`,
     `Its oldest undelivered change is ${Math.round(behindSeconds / 60)} minutes old.`,
