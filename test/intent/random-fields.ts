@@ -11,6 +11,7 @@ import type { Actor } from "../../src/market/changes/actor.ts";
 import type { ItemDefinition } from "../../src/market/definition/definition.ts";
 import { stockAt } from "../../src/market/items/item-stock.ts";
 import type { TermsChange } from "../../src/market/items/item-terms.ts";
+import { type TermName, termDeclarations, termNames } from "../../src/market/items/term-declarations.ts";
 import { itemWithId, type Market } from "../../src/market/state/market.ts";
 import type { Item } from "./catalog.ts";
 import type { Hold, Model } from "./model.ts";
@@ -52,19 +53,30 @@ export function createRandomFields(
     Array.from({ length: oneOf(0, 1, 1, 1, 2) }, () => ({ item: reference(), units: oneOf(1, 1, 2) }));
   const lotOf = (customer: string): number => customer.toLowerCase().charCodeAt(0);
 
+  const termDraws: Partial<Record<TermName, () => unknown>> = {
+    maxPerCustomer: () => orNull(0.25, between(1, 3)),
+    maxPerOrder: () => orNull(0.5, between(1, 3)),
+    retired: () => orNull(0.7, true),
+    hidden: () => orNull(0.6, true),
+    requiresShipping: () => orNull(0.5, true),
+    coversBundles: () => orNull(0.2, true),
+    availableFrom: () => orNull(0.5, soon()),
+    availableUntil: () => orNull(0.7, soon() + 10_000),
+    unit: () => orNull(0.8, "pair"),
+  };
+  const valuesByKind = {
+    flag: () => true,
+    setting: () => true,
+    count: () => 2,
+    time: soon,
+    text: () => "pair",
+  };
+  for (const name of termNames)
+    termDraws[name] ??= () => orNull(0.8, valuesByKind[termDeclarations[name].kind]());
+
   const terms = (): TermsChange =>
     someFields<TermsChange>(
-      {
-        maxPerCustomer: () => orNull(0.25, between(1, 3)),
-        maxPerOrder: () => orNull(0.5, between(1, 3)),
-        retired: () => orNull(0.7, true),
-        hidden: () => orNull(0.6, true),
-        requiresShipping: () => orNull(0.5, true),
-        coversBundles: () => orNull(0.2, true),
-        availableFrom: () => orNull(0.5, soon()),
-        availableUntil: () => orNull(0.7, soon() + 10_000),
-        unit: () => orNull(0.8, "pair"),
-      },
+      termDraws as Parameters<typeof someFields<TermsChange>>[0],
       "coversBundles",
       "coversBundles",
       "maxPerCustomer",

@@ -172,6 +172,11 @@ test("the examples pass the type check, and work", async (t) => {
     }
     await send("POST", "/items", { name: "Gift", priceMinor: 1, uses: [{ name: "Large" }] });
     assert.equal((await send("POST", "/orders", { name: "Gift", quantity: 1 })).error, undefined);
+    const lines = [
+      { name: "Gift", quantity: 1 },
+      { name: "Large", quantity: 4 },
+    ];
+    assert.equal((await send("POST", "/orders", { lines })).error?.reason, "too-few-units");
   });
 
   await t.test("a hold cannot shrink below the minimum", async () => {

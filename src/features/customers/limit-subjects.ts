@@ -19,6 +19,8 @@ export interface LimitSubject {
   readonly item: Item;
   /** The product's name, if the terms of sale belong to the product of `item` and not to `item` itself. */
   readonly product?: string;
+  /** Whether units inside bundles do not count, because bundles do not inherit the term that is checked. */
+  readonly ignoresBundles?: true;
 }
 
 function addItemAndProduct(subjects: LimitSubject[], item: Item): void {
@@ -71,7 +73,7 @@ export function limitUsagePerUnit(
   takenAt?: number,
 ): number {
   let used = 0;
-  for (const use of uses)
+  for (const use of subject.ignoresBundles ? [] : uses)
     if (use.covered && countsTowardsSubject(subject, itemWithId(market, use.id), takenAt)) used += use.units;
   return Math.max(used, countsTowardsSubject(subject, itemWithId(market, id), takenAt) ? 1 : 0);
 }

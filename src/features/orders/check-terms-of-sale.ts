@@ -73,7 +73,12 @@ const withShownTerms =
   (check: TermCheck): TermCheck =>
   (market, request, line, { item, product }) =>
     item.id === request.lines[line]?.id && (product === undefined || item.terms === undefined)
-      ? check(market, request, line, { key: item.id, item, terms: ownAndProductTerms(item) })
+      ? check(market, request, line, {
+          key: item.id,
+          item,
+          terms: ownAndProductTerms(item),
+          ignoresBundles: true,
+        })
       : undefined;
 
 function checksOf(isSelected: (name: TermName) => boolean): readonly TermCheck[] {
