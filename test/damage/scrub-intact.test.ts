@@ -25,7 +25,7 @@ const released = join(import.meta.dirname, "../released");
 for (const archive of globSync("*/data.tar.gz", { cwd: released }))
   test(`the released ${archive} has no problem, before and after its file is upgraded`, () => {
     execFileSync("tar", ["xzf", join(released, archive), "-C", scratch.dir]);
-    const files = globSync(join(scratch.dir, `rel/order-${byDepth("3", "3", "*")}/orders.sqlite`));
+    const files = globSync(join(scratch.dir, `rel/**/order-${byDepth("3", "3", "*")}/orders.sqlite`));
     assert.ok(files.length > 0);
     for (const file of files) {
       const reader = openForReading(file);
@@ -44,8 +44,8 @@ for (const archive of globSync("*/data.tar.gz", { cwd: released }))
 
 for (const name of byDepth<(keyof typeof recordedHistories)[]>(
   ["upgrades"],
-  ["upgrades", "rules 12"],
-  ["upgrades", "rules 12", "shop"],
+  ["upgrades", "rules 13"],
+  ["upgrades", "rules 13", "shop"],
 ))
   test(`scrubs find no problem while the history "${name}" is written between their transactions`, () => {
     const { database, writeGroup } = replayInto(scratch.file, recordedHistories[name]());

@@ -14,14 +14,19 @@ import { commandsProposedWithTick, latestRules } from "../../../src/app/schema.t
 import { holdsTable } from "../../../src/features/holds/tables.ts";
 import { present } from "../../../src/lib/assert.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
-import { itemId, orderNumber, position } from "../../../src/lib/units.ts";
+import { itemId, type OrderNumber, orderNumber, position } from "../../../src/lib/units.ts";
+import { revisionsOf } from "../../../src/market/changes/order-revision.ts";
 import { rowsOf } from "../../../src/market/state/market.ts";
 import { drawOrders, drawPurchase, prices } from "./draw-orders.test-support.ts";
+import { drawPayments } from "./draw-payments.test-support.ts";
 import { HistoryWriter } from "./history-writer.test-support.ts";
 
 const byName = (name: string) => ({ kind: "name", name }) as const;
 const newId = (shop: HistoryWriter): Hash128 => [shop.entries.length, 0, 0, 9];
 const lastOrder = (shop: HistoryWriter) => present(shop.orders.at(-1), "an order");
+const seenRevision = (shop: HistoryWriter, number: OrderNumber) => ({
+  ifRevision: revisionsOf(shop.order(number)).length,
+});
 const screws = Array.from({ length: 25 }, (_, i) => `Screw ${i}`);
 const holdLimits = { ticks: 2, ticksMax: 60, unitsMax: 100 };
 const unsearched = { searched: position(0), recorded: position(0) };
@@ -75,6 +80,8 @@ function manageItems(shop: HistoryWriter): void {
   shop.send({ kind: "set-item-defaults", requiresShipping: true });
   for (const name of goods)
     shop.send({ kind: "edit-item", item: byName(name), terms: { requiresShipping: true } });
+  for (const name of ["Wine", "Box"])
+    shop.send({ kind: "edit-item", item: byName(name), texts: { sku: `${name}-${shop.rules}` } });
   shop.send({ kind: "add-location", name: `stall ${shop.rules}`, sells: true });
   shop.send({ kind: "transfer", from: "default", to: "north", lines: goods.map((name) => named(name, 30)) });
   shop.send({ kind: "change-item", item: byName("Cork"), delta: 7 });
@@ -220,6 +227,130 @@ function sellDownload(shop: HistoryWriter): void {
   });
 }
 
+/** Sells a variant, and then changes its sku, its options and its price. */
+function editSoldVariant(shop: HistoryWriter): void {
+  const name = addItem(shop, "Boot", 5);
+  const item = byName(name);
+  for (const size of [41, 42]) {
+    shop.send({ kind: "edit-item", item, texts: { sku: `B${shop.rules}-${size}` }, priceMinor: size * 100 });
+    shop.send({ kind: "edit-item", item, options: [{ name: "size", value: `${size}` }] });
+    shop.send({ kind: "place", side: "buy", shape: "single", lines: [named(name, 1)] });
+  }
+  for (let i = 0; i < 2; i++) shop.send({ kind: "change-item", item, priceMinor: 3_900 });
+  shop.send({ kind: "edit-item", item: byName("Cork"), options: [{ name: "size", value: "S" }] });
+}
+
+/** Imports a named delivery, repeats it, and sends other contents under its name. */
+function receiveDelivery(shop: HistoryWriter): void {
+  const names = { name: `Acme ${shop.rules}`, foldedName: `acme ${shop.rules}` };
+  addItem(shop, "Crate", 1);
+  for (const units of [12, 12, 5]) {
+    const { id, supplied } = present(shop.market.items.at(-1), "an item");
+    const upload = { import: newId(shop) };
+    const staged = stageImportCommand(idempotencyKeyId(shop.entries.length), 0, [
+      { kind: "edit-item", item: { kind: "id", id }, delta: units, supplied },
+    ]);
+    shop.send({ ...staged, ...upload });
+    shop.send({
+      kind: "commit-import",
+      ...upload,
+      parts: 1,
+      delivery: { ...names, contents: [units, 0, 0, 0], units },
+    });
+    for (let i = 0; i < 2; i++) shop.send({ kind: "apply-import" });
+  }
+}
+
+/** Refunds too much of a line, so that its next refund takes from the other line. Then corrects both refunds. */
+function reallocateRefund(shop: HistoryWriter): void {
+  shop.send({ kind: "place", side: "buy", shape: "lines", lines: [named("Oil", 1), named("Wine", 1)] });
+  const order = lastOrder(shop);
+  for (const refundMinor of [1_000, 500]) shop.send({ kind: "refund", order, refundMinor, line: 0 });
+  shop.send({ kind: "correct-refund", order, refundId: 1, refundMinor: 100, freedPaidElsewhere: false });
+  shop.send({ kind: "correct-refund", order, refundId: 2, reallocate: true, freedPaidElsewhere: false });
+}
+
+/** Checks a guest out with repeated patches and a mistyped payment. Staff correct it and a parcel. Returns the order. */
+function checkOutGuest(shop: HistoryWriter): OrderNumber {
+  const [hold, metadata] = [newId(shop), [{ key: "address", value: "3 Mill Lane" }]];
+  shop.send({ kind: "hold", hold, shape: "single", lines: [named("Box", 1)], ...holdLimits });
+  for (let i = 0; i < 2; i++) shop.send({ kind: "annotate-hold", hold, metadata });
+  shop.send({ kind: "settle-hold", hold, reference: "mistyped", ...unsearched });
+  const [order, corrections] = [lastOrder(shop), ["mistyped again", `guest-${shop.rules}`]];
+  shop.send({ kind: "annotate-order", order, metadata });
+  shop.send({ kind: "annotate-order", order, metadata: [{ key: "payout", value: "failed" }], ifRevision: 0 });
+  shop.send({ kind: "refund", order, refundMinor: 100, ifRevision: 0 });
+  for (const reference of corrections)
+    shop.send({ kind: "set-payment", order, purchase: [order], sharers: [], paid: "provider", reference });
+  for (const reference of [...corrections, "mistyped", "paid again"])
+    shop.send({ kind: "settle-hold", hold, reference, order, ...unsearched });
+  shop.send({ kind: "fulfill", order, tracking: "DHL 1", ...seenRevision(shop, order) });
+  shop.send({
+    kind: "change-tracking",
+    order,
+    fulfillment: 1,
+    tracking: "UPS 1",
+    ...seenRevision(shop, order),
+  });
+  shop.send({ kind: "cancel-fulfillment", order, fulfillment: 1, ...seenRevision(shop, order) });
+  return order;
+}
+
+/** Erases one of two guests' purchases that share a payment. */
+function eraseGuest(shop: HistoryWriter): void {
+  checkOutGuest(shop);
+  const rowsBefore = shop.journal.length;
+  const order = checkOutGuest(shop);
+  const changes = shop.journal.slice(rowsBefore).map((row) => row.position);
+  shop.send({
+    kind: "forget-customer",
+    customer: "",
+    orders: [order],
+    changes,
+    sharedNotes: true,
+    ownerless: changes,
+  });
+  shop.send({
+    kind: "set-payment",
+    order,
+    purchase: [order],
+    sharers: [],
+    paid: "provider",
+    reference: "late",
+  });
+}
+
+/** Lets two changes of a concurrent webhook fail, retries one, and skips the other. */
+function failDeliveries(shop: HistoryWriter): void {
+  const options = { concurrency: 8, types: ["item.changed"], excludeTypes: ["customer.erased"] };
+  const webhook = shop.create({ kind: "add-webhook", url: "https://erp.example/", options });
+  const pending = ["a", "b"].map((id) => ({
+    place: { position: shop.create({ kind: "change-item", item: byName("Cork"), delta: 1 }), index: 0 },
+    id,
+    error: "status 500",
+    isHeldUp: false,
+  }));
+  const progress = {
+    next: { position: shop.market.position, index: 1 },
+    pending,
+    settled: [],
+    intervention: position(0),
+  };
+  const report = { webhook, delivered: webhook, accepted: false, isFinal: false, releases: false };
+  const failed = { ...report, error: "status 500", progress };
+  shop.send({ kind: "report-webhooks", frontend: 1, reports: [failed] });
+  shop.send({ kind: "resolve-delivery", webhook, change: "unknown", action: "skip" });
+  shop.send({ kind: "resolve-delivery", webhook, change: "a", action: "retry" });
+  const intervention = shop.create({ kind: "resolve-delivery", webhook, change: "b", action: "skip" });
+  const accepted = {
+    ...report,
+    accepted: true,
+    progress: { ...progress, pending: [], settled: ["a"], intervention },
+  };
+  // The first of these reports was under way during the interventions.
+  for (const each of [failed, accepted]) shop.send({ kind: "report-webhooks", frontend: 1, reports: [each] });
+}
+
 function runSale(shop: HistoryWriter): void {
   const item = addItem(shop, "Ticket", 9);
   const [name, nonce] = [`drop-${shop.rules}`, newId(shop)];
@@ -331,15 +462,24 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
   manageItems(shop);
   checkOut(shop);
   abandonCarts(shop);
-  drawOrders(shop, { 9: 15, 10: 30 }[latestRules] ?? 70);
+  drawOrders(shop, { 9: 15, 10: 30, 13: 20 }[latestRules] ?? 70);
   sellOut(shop);
   endSeason(shop);
   sellDownload(shop);
   if (shop.rules >= 12) renameHeldItem(shop);
+  if (shop.rules >= 13) {
+    editSoldVariant(shop);
+    receiveDelivery(shop);
+    reallocateRefund(shop);
+    drawPayments(shop, 16);
+    eraseGuest(shop);
+    failDeliveries(shop);
+  }
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);
   eraseCustomer(shop, "Ann");
+  if (shop.rules >= 13) drawPayments(shop, 3);
   drawOrders(shop, 5);
   return shop.entries.slice(earlierEntries.length);
 }

@@ -4,6 +4,7 @@ import type { OrderNumber } from "../../../src/lib/units.ts";
 import { countUnits, unitsByLine } from "../../../src/market/changes/order-units.ts";
 import { historyForApi } from "../../../src/market/changes/shown-order.ts";
 import type { Adjustment } from "../../../src/market/tables/order-details.ts";
+import { drawRevision } from "./draw-payments.test-support.ts";
 import type { HistoryWriter } from "./history-writer.test-support.ts";
 
 export const prices = { Wine: 8_900, Oil: 1_070, Cork: 33, Guide: 499, Box: 10_501, Sample: 0 } as const;
@@ -120,6 +121,7 @@ const returnUnits: Step = (shop, seen) => {
       kind: "return-units",
       order: seen.order,
       ...drawReturn(shop, seen),
+      ...drawRevision(shop, seen.order),
       ...drawPaidElsewhere(shop),
     });
 };
@@ -146,7 +148,14 @@ const refund: Step = (shop, { order, state, refundable, owed }) => {
     { refundMinor: drawAmount(shop, state.order.lines[line]?.priceMinor ?? 0), line },
     { refundMinor: shop.pick([100, 345, 690]), of: "shipping" },
   ]);
-  shop.send({ kind: "refund", order, ...request, ...drawReference(shop), ...drawPaidElsewhere(shop) });
+  shop.send({
+    kind: "refund",
+    order,
+    ...request,
+    ...drawRevision(shop, order),
+    ...drawReference(shop),
+    ...drawPaidElsewhere(shop),
+  });
 };
 
 /** Records a reversed refund again: unchanged, in halves, or with a misplaced decimal point. */
@@ -168,7 +177,12 @@ const recordAgain: Step = (shop, { order, refunds, refundable }) => {
 const reverse: Step = (shop, { order, refunds }) => {
   const standing = refunds.filter(({ reversedAt }) => !reversedAt);
   if (standing.length === 0) return;
-  shop.send({ kind: "reverse-refund", order, refundId: shop.pick(standing).refundId ?? 0 });
+  shop.send({
+    kind: "reverse-refund",
+    order,
+    refundId: shop.pick(standing).refundId ?? 0,
+    ...drawRevision(shop, order),
+  });
   if (shop.oneIn(2)) recordAgain(shop, inspect(shop, order));
 };
 
@@ -181,6 +195,7 @@ const correct: Step = (shop, { order, refunds, refundable }) => {
     refundId,
     refundMinor: drawAmount(shop, refundable + refundMinor),
     freedPaidElsewhere: shop.oneIn(4),
+    ...drawRevision(shop, order),
     ...(shop.oneIn(4) && { paidElsewhere: true }),
   });
 };
@@ -203,13 +218,14 @@ const ship: Step = (shop, { order, state, units }) => {
     kind: "fulfill",
     order,
     tracking: `DHL ${shop.entries.length}`,
+    ...drawRevision(shop, order),
     ...shop.pick([{}, { lines }, { lines, location }, { lines, parts }]),
   });
 };
 
 const changeParcel: Step = (shop, { order, parcels }) => {
   if (parcels.length === 0) return;
-  const parcel = { order, fulfillment: shop.pick(parcels).id };
+  const parcel = { order, fulfillment: shop.pick(parcels).id, ...drawRevision(shop, order) };
   shop.send(
     shop.oneIn(2)
       ? { kind: "cancel-fulfillment", ...parcel }
@@ -223,11 +239,18 @@ const annotate: Step = (shop, { order }) => {
     order,
     metadata: [{ key: "address", value: shop.oneIn(2) ? null : "2 Low St" }],
     by: { note: "by phone" },
+    ...drawRevision(shop, order),
   });
 };
 
 const cancel: Step = (shop, { order }) => {
-  shop.send({ kind: "cancel", order, ...(shop.oneIn(4) && { writeOff: true }), ...drawPaidElsewhere(shop) });
+  shop.send({
+    kind: "cancel",
+    order,
+    ...drawRevision(shop, order),
+    ...(shop.oneIn(4) && { writeOff: true }),
+    ...drawPaidElsewhere(shop),
+  });
 };
 
 const weights: readonly (readonly [Step, number])[] = [

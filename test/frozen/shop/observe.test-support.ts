@@ -76,7 +76,7 @@ async function readAllPages(url: string): Promise<unknown> {
     const { data, next } = JSON.parse(text);
     if (!Array.isArray(data)) return data;
     rows.push(...data);
-    const following = `&${url.includes("/orders?") ? "before" : "after"}=${next}`;
+    const following = `&${/\/(orders|purchases)\?/.test(url) ? "before" : "after"}=${next}`;
     if (next === undefined || following === cursor) return rows;
     cursor = following;
   }

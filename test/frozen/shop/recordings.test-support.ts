@@ -42,6 +42,12 @@ const pathsSince = {
   ],
   11: ["/to-ship?limit=100&location=north"],
   12: ["/orders?limit=1000&owed=true", "/orders/10/purchase"],
+  13: [
+    "/purchases?limit=100",
+    "/purchases?limit=100&unconfirmed=true",
+    "/orders?limit=1000&reference=mistyped",
+    "/changes?limit=1000&name=Boot%2013&prices=only",
+  ],
 };
 
 /** Returns all recordings, oldest first. */
