@@ -15,6 +15,7 @@ import { featureMetrics } from "../../src/api/routes/index.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { acceptedFlags } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
+import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
 import { metricFamilies } from "../../src/protocol/metrics.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
@@ -32,7 +33,7 @@ interface Release {
   readonly format: ReleasedFormat;
   readonly rules: number;
   readonly hasArchive?: true;
-  /** If histories have parted in the archive: the path of the timeline that gave the recorded replies. */
+  /** If the archive has several markets or timelines: the path of the one that gave the recorded replies. */
   readonly timeline?: string;
 }
 
@@ -54,6 +55,7 @@ const allReleases: readonly Release[] = [
   { format: 9, rules: 11, hasArchive: true },
   { format: "9-stocks", rules: 11, hasArchive: true },
   { format: 10, rules: 12, hasArchive: true, timeline: partedArchive.kept },
+  { format: 11, rules: 13, hasArchive: true, timeline: "3f645dfca16b12c431488b52e2855f1f" },
 ];
 
 /** A format's second folder needs the full depth. */
@@ -73,8 +75,11 @@ function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"
   return directory;
 }
 
+const databasePath = (data: string, replica: string): string =>
+  join(currentDataDirectory(data), replica, "orders.sqlite");
+
 function readOrderRows(data: string): readonly Readonly<Record<string, unknown>>[] {
-  const database = new Database(join(data, "order-1", "orders.sqlite"));
+  const database = new Database(databasePath(data, "order-1"));
   try {
     return database.prepare<[], Record<string, unknown>>("SELECT * FROM orders ORDER BY number").all();
   } finally {
@@ -102,10 +107,10 @@ async function testReleasedDataDirectory(t: TestContext, { format, rules }: Rele
     catalogs: isFullDepth ? 1 : 0,
     prepare: (data) => {
       unpackReleasedData(format, data);
-      rmSync(join(data, "order-1", "orders.sqlite"));
+      rmSync(databasePath(data, "order-1"));
       // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
       // replica supports, and cannot upgrade.
-      if (delaysUpgrade) Object.assign(held, lockDirectory(join(data, "order-1")));
+      if (delaysUpgrade) Object.assign(held, lockDirectory(join(currentDataDirectory(data), "order-1")));
     },
   });
 
@@ -208,7 +213,7 @@ test("the abandoned history in an archive of the released format 10 can be resto
 for (const format of [1, ...(isFullDepth ? releases.map((each) => each.format) : formatsBetweenReleases)]) {
   test(`backing up a stopped replica of the released format ${format} leaves its database unchanged, and the backup can be restored`, async (t) => {
     const [data, backup] = [unpack(t, format, "data"), join(temporaryDirectory(t), "backup")];
-    const database = () => readFileSync(join(data, "order-2", "orders.sqlite"));
+    const database = () => readFileSync(databasePath(data, "order-2"));
     const before = database();
     const { code, stderr } = await bazaar("backup", backup, "--from", "order-2", "--data", data);
     assert.equal(code, 0, stderr);
