@@ -15,7 +15,7 @@ import {
   schema,
 } from "../../../src/app/schema.ts";
 import { present } from "../../../src/lib/assert.ts";
-import { fullTest, longTest } from "../../../src/lib/depth.test-support.ts";
+import { longTest } from "../../../src/lib/depth.test-support.ts";
 import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
 import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
@@ -95,11 +95,10 @@ for (const [i, recording] of recordings.entries()) {
     assert.deepEqual(kindsWithoutSuccess(recording.kinds, outcomes), []);
   });
 
-  // A recording's hashes and views include the entries of the earlier ones, so all but the last two need the full depth.
-  const testReplay = i >= recordings.length - 2 ? longTest : fullTest;
-  const testViews = recording === recordings.at(-1) ? test : testReplay;
+  // The newest recording's views include the entries of the earlier ones.
+  const testViews = recording === recordings.at(-1) ? test : longTest;
 
-  testReplay(
+  longTest(
     `the shop's history up to rules ${rules} gives the release's state hashes, replies, changes and tables`,
     async () => {
       const { stateHashes, digests } = await replay(entries);
