@@ -108,7 +108,7 @@ export const allocationsSince = 12;
  * - How an order was paid can be said later, and an exchange's difference can be paid elsewhere.
  * - A purchase has a latest outcome: a payout program's, or a settlement by hand.
  * - An erasure keeps a digest of each order's reference, and a restore records that a dropped order shared a payment.
- * - Settling a hold accepts every id that its order's payment has had.
+ * - Settling a hold accepts every id that its order's payment has had, unless the hold has already refused it.
  * - A change of an order can require that the order is still as its sender saw it.
  * - The texts of a purchase that names no customer can be erased.
  * - An import can be a named delivery, which is accepted only once.

@@ -39,7 +39,10 @@ export async function loadOrders(market: BazaarClient, number: number): Promise<
   return results.flatMap((result) => (result.kind === "found" ? result.order : []));
 }
 
-/** Staff may have corrected the order's reference since a payment named it. */
+/**
+ * Staff may have corrected the order's reference since a payment named it. This knows only the first and the current
+ * one, so settle by hand if a difference was paid between two corrections.
+ */
 export const hasOrHadReference = (order: Order, id: string | undefined): boolean =>
   id !== undefined && (id === order.reference || id === order.originalReference);
 

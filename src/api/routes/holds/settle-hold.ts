@@ -3,7 +3,7 @@
  * first looks it up in the on-disk journal.
  */
 
-import { paymentDigest } from "../../../features/holds/payment-outcomes.ts";
+import { paymentDigest, paymentRefusalCause } from "../../../features/holds/payment-outcomes.ts";
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
@@ -39,11 +39,16 @@ function orderOfOtherPayment(
 
 /**
  * A shop refunds a payment if the answer has another `reference`. So a payment that the order has ever named sees its
- * own, whatever staff have corrected since.
+ * own, whatever staff have corrected since, unless the hold had already refused it.
  */
-function orderForPayment(state: OrderState, reference: string | undefined): OrderState {
+function orderForPayment(
+  state: OrderState,
+  hold: HoldRow | undefined,
+  reference: string | undefined,
+): OrderState {
   if (reference === undefined || state.events === undefined || isErased(state)) return state;
-  if (reference !== state.order.reference && !wasCorrectedTo(state, reference)) return state;
+  const wasNamed = reference === state.order.reference || wasCorrectedTo(state, reference);
+  if (!wasNamed || (hold && paymentRefusalCause(hold, reference) !== undefined)) return state;
   const events = state.events.map((event) =>
     event.kind === "payment-changed" ? { ...event, texts: { ...event.texts, reference } } : event,
   );
@@ -69,7 +74,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
           searched: position(searched),
           recorded: position(recorded),
         },
-        { showCurrentOrder: (state) => orderForPayment(state, request.reference) },
+        { showCurrentOrder: (state) => orderForPayment(state, hold, request.reference) },
       ),
     );
   return replicas.ask(

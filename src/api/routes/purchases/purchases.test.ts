@@ -214,7 +214,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await pays(0, "settled 0", [46, 64]);
   });
 
-  test("no series of corrections makes a shop refund a payment that its order has named", async (t) => {
+  test("after any series of corrections, an accepted payment sees its own id, and a refused one does not", async (t) => {
     const { ok, state } = await openShop(t, {});
     const ids = ["a", "b", "c", undefined];
     const series = ids.flatMap((first) => ids.map((second) => [first, second]));
@@ -233,6 +233,8 @@ describe("purchases", { concurrency: 4 }, () => {
         assert.equal((await settle("second")).reference, corrected);
         assert.equal((await ok(`GET /orders/${number}`)).reference, corrected);
       }
+      for (const reference of ["second", "a"]) await state(number, "provider", reference);
+      assert.equal((await settle("second", "again")).reference, "a");
     }
     const feed: { kind: string; reference?: string }[] = await ok("GET /changes?after=0&limit=1000");
     assert.deepEqual(
