@@ -72,7 +72,7 @@ function checkPendingBound({ id, pending = 0 }: WebhookFacts): Problem | undefin
   );
 }
 
-/** A stopped webhook is behind whatever its receiver does, and `checkFailures` reports it. */
+/** Skips a stopped webhook: its lag says nothing about its receiver, and `checkFailures` reports it. */
 function checkLag({ id, status, behindSeconds = 0 }: WebhookFacts): Problem | undefined {
   if (status === "failed" || behindSeconds <= lagSecondsMax) return undefined;
   return warning(

@@ -68,7 +68,7 @@ const termChecks: Readonly<Record<Exclude<TermName, "retired">, TermCheck | null
   maxPerCustomer: checkPurchaseLimits,
 };
 
-/** The limits of all subjects apply together. Any other term is checked once, with the value that the line's item shows. */
+/** Wraps the check of a term that is not a limit. It then runs once per line, with the item's value or else its product's. */
 const withShownTerms =
   (check: TermCheck): TermCheck =>
   (market, request, line, { item, product }) =>
@@ -90,7 +90,7 @@ function checksOf(isSelected: (name: TermName) => boolean): readonly TermCheck[]
 }
 
 const allChecks = checksOf(() => true);
-/** Fewer units can break any count but a maximum. */
+/** The checks that removing units can fail: those of all counts except maximums. */
 const checksAfterRemoval = checksOf((name) => {
   const { kind, merge }: TermDeclaration = termDeclarations[name];
   return kind === "count" && merge !== "lower";

@@ -28,7 +28,7 @@ const markPattern = (term: TermName): string =>
   ["flag", "setting"].includes(termDeclarations[term].kind) ? term : `${term}(?:=\\w+)?`;
 
 /**
- * Matches the start of an `as exported` cell: a `termMark` and a colon for each later term that the item had. This
+ * Matches the start of an `as exported` cell: a `termMark` and a colon for each of the item's `optionalColumnTerms`. This
  * prefix is the same in every version of the format.
  */
 const marksPattern = new RegExp(`^(?:(?:${optionalColumnTerms.map(markPattern).join("|")}):)*`);
