@@ -79,7 +79,10 @@ export async function runCases<T>(
     if (!result.failed) return [];
     const { counterexample, counterexamplePath, errorInstance, numShrinks } = result;
     const input = fc.stringify(counterexample).slice(0, 600);
-    const what = `${formatErrorWithStack(errorInstance)}\n    with (shrunk ${numShrinks} times): ${input}`;
+    const what =
+      counterexample === null
+        ? `no case finished within ${Math.round(ms)} ms; raise --seconds`
+        : `${formatErrorWithStack(errorInstance)}\n    with (shrunk ${numShrinks} times): ${input}`;
     const replay = `npm run fuzz -- --only ${target} --seed ${result.seed} --path ${counterexamplePath ?? "0"}`;
     return [{ what, replay }];
   });
