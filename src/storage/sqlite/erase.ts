@@ -17,6 +17,7 @@ import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import { searchEraser } from "./search/search-eraser.ts";
 import { journalEntries, toColumn } from "./tables/binary-columns.ts";
+import { cachedStatement } from "./tables/cached-statement.ts";
 import {
   type JournalColumns,
   joinOrderDetailsSql,
@@ -107,12 +108,16 @@ export function customerEraser(
  * text. Those tables cover the orders placed before the database's format was upgraded (file-upgrades.ts).
  */
 function legacyIndexEraser(database: Database.Database): (order: OrderColumns) => void {
-  const isTable = database.prepare(
+  const isTable = cachedStatement(
+    database,
     "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",
   );
   if (isTable.get() === undefined) return () => {};
   const removals = (["customer", "reference"] as const).map((column) => {
-    const remove = database.prepare(`DELETE FROM ${column}_orders WHERE ${column} = +? AND number = +?`);
+    const remove = cachedStatement(
+      database,
+      `DELETE FROM ${column}_orders WHERE ${column} = +? AND number = +?`,
+    );
     return (order: OrderColumns): void => {
       if (order[column] !== null) remove.run(order[column], order.number);
     };

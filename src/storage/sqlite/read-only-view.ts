@@ -25,6 +25,7 @@ import { storeFile } from "./file/damage.ts";
 import { openFromOtherProcess, setUpOrClose } from "./file/database.ts";
 import { toReadFailure } from "./file/file-failure.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
+import { selectValue } from "./tables/cached-statement.ts";
 import { readTable } from "./tables/described-tables.ts";
 import { allOrderStates, countersFromColumns, readState, readUnfinishedCopyHash } from "./tables/tables.ts";
 
@@ -102,7 +103,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     if (order?.position === wanted) return order.at;
     const select =
       "SELECT at FROM journal WHERE position = +? UNION SELECT at FROM cancellations WHERE position = +?";
-    return database.prepare(select).pluck().get(wanted, wanted) as number | undefined;
+    return selectValue(database, select, wanted, wanted) as number | undefined;
   };
   return {
     index: logIndex(state.log_index),

@@ -27,6 +27,7 @@ import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import type { IndexWriter } from "./indexes/index-writer.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import { trimRuns } from "./indexes/sorted-runs.ts";
+import { cachedStatement } from "./tables/cached-statement.ts";
 import { readTable, tableWriter } from "./tables/described-tables.ts";
 import { hasFormat } from "./tables/file-upgrades.ts";
 import { answersByKeySql } from "./tables/sql-schema.ts";
@@ -188,7 +189,7 @@ function appendOnlyHashBeforeCopy(database: Database.Database): Hash128 {
 }
 
 function writeUnfinishedCopyHash(database: Database.Database, sum: Hash128): void {
-  database.prepare("INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
+  cachedStatement(database, "INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
 }
 
 const unfinishedCopyHashSum = (database: Database.Database): HashSum =>

@@ -12,6 +12,7 @@ import type { KeyPart, Table } from "../../../market/tables/table.ts";
 import { keyOf } from "../../../market/tables/table.ts";
 import type { RowWriter, SqlValue } from "./bulk-insert.ts";
 import { bulkInsert } from "./bulk-insert.ts";
+import { cachedStatement } from "./cached-statement.ts";
 import { checkedInteger, hashFromBlob, hashToBlob } from "./columns.ts";
 
 interface Column {
@@ -230,11 +231,10 @@ export function* readTable<Row>(
   // are empty, and joining them would take a third of the reading time.
   const later = described.filter(
     (each) =>
-      database
-        .prepare(
-          `SELECT ${quoteIdentifier(each.key)}, ${quoteIdentifier(each.name)} FROM ${quoteIdentifier(each.table)} LIMIT 1`,
-        )
-        .get() !== undefined,
+      cachedStatement(
+        database,
+        `SELECT ${quoteIdentifier(each.key)}, ${quoteIdentifier(each.name)} FROM ${quoteIdentifier(each.table)} LIMIT 1`,
+      ).get() !== undefined,
   );
   const own = (name: string): string => `own.${quoteIdentifier(name)}`;
   const selected = [

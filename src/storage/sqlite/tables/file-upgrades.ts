@@ -9,6 +9,7 @@
 
 import type Database from "better-sqlite3";
 import { assert } from "../../../lib/assert.ts";
+import { selectValue } from "./cached-statement.ts";
 import { editSchema, keepIntegrityCheckComplete } from "./edit-schema.ts";
 import { fileFormats } from "./sql-schema.ts";
 
@@ -29,7 +30,7 @@ UPDATE sqlite_schema SET sql = replace(replace(sql, 'entries TEXT', 'entries ANY
 
 /** Whether the database has this format, or a later one. */
 export const hasFormat = (database: Database.Database, format: keyof typeof fileFormats): boolean =>
-  Number(database.pragma("user_version", { simple: true })) >= fileFormats[format];
+  Number(selectValue(database, "PRAGMA user_version")) >= fileFormats[format];
 
 /** Upgrades the database, unless it has this format or a later one. Call it in a transaction. */
 export function upgradeFile(database: Database.Database, format: "orderRuns" | "keyRuns"): void {

@@ -27,6 +27,7 @@ import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../../store/row-ranges.ts";
+import { cachedStatement, selectValue } from "./cached-statement.ts";
 import {
   type AnswerColumns,
   answerFromColumns,
@@ -66,11 +67,11 @@ interface RulesColumns {
 
 export function readState(database: Database.Database): StateColumns | undefined {
   type Row = Omit<StateColumns, "rules" | "time">;
-  const state = database.prepare("SELECT * FROM state").get() as Row | undefined;
-  const rules = database.prepare("SELECT version, earlier_keys_until FROM rules").get() as
+  const state = cachedStatement(database, "SELECT * FROM state").get() as Row | undefined;
+  const rules = cachedStatement(database, "SELECT version, earlier_keys_until FROM rules").get() as
     | RulesColumns
     | undefined;
-  const time = database.prepare("SELECT at FROM clock").pluck().get() as number | undefined;
+  const time = selectValue(database, "SELECT at FROM clock") as number | undefined;
   return state && { ...state, rules, time: time ?? 0 };
 }
 
@@ -79,13 +80,13 @@ export function readState(database: Database.Database): StateColumns | undefined
  * tables so far. Returns `undefined` if no copy is in progress.
  */
 export function readUnfinishedCopyHash(database: Database.Database): Hash128 | undefined {
-  const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
+  const text = selectValue(database, "SELECT hash FROM copying") as string | undefined;
   return text === undefined ? undefined : parseStoredHash(text);
 }
 
 /** One more than the last order's number. */
 export function readNextOrderNumber(database: Database.Database): OrderNumber {
-  const last = database.prepare("SELECT max(number) FROM orders").pluck().get() as number | null;
+  const last = selectValue(database, "SELECT max(number) FROM orders") as number | null;
   return orderNumber(last === null ? 0 : last + 1);
 }
 
@@ -94,7 +95,7 @@ export function readLastPosition(
   database: Database.Database,
   table: Exclude<AppendOnlyTable, "orders">,
 ): Position {
-  const last = database.prepare(`SELECT max(position) FROM ${table}`).pluck().get() as number | null;
+  const last = selectValue(database, `SELECT max(position) FROM ${table}`) as number | null;
   return position(last ?? 0);
 }
 
@@ -172,7 +173,8 @@ export function* readInRanges<Key extends string>(
   [above, below]: readonly [above: number, below: number],
   limit = rowsPerRead,
 ): Iterable<Readonly<Record<Key, number>>> {
-  const statement = database.prepare(
+  const statement = cachedStatement(
+    database,
     `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
   );
   for (let last = above; ; ) {
@@ -216,7 +218,10 @@ export function* readRowsFrom<Table extends AppendOnlyTable>(
 
 /** Yields the journal rows after `position` that record the erasure of a customer. */
 export function* readErasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
-  const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?");
+  const select = cachedStatement(
+    database,
+    "SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?",
+  );
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
 }
 

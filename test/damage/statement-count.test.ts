@@ -1,0 +1,44 @@
+/**
+ * The driver frees no prepared statement during synchronous work (cached-statement.ts). So the number of statements that a
+ * job prepares must not depend on the length of the history.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import Database from "better-sqlite3";
+import { openForReading } from "../../src/storage/sqlite/file/database.ts";
+import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
+import { scrub } from "../../src/storage/sqlite/scrub.ts";
+import { recordedHistories, replayInto } from "./recorded-histories.test-support.ts";
+
+test("writes and scrubs prepare no more statements as the history grows", (context) => {
+  const scratch = new Scratch();
+  scratch.begin();
+  context.after(() => scratch.end());
+  const spies = (["prepare", "pragma"] as const).map(
+    (name) => context.mock.method(Database.prototype, name).mock,
+  );
+  /** Lists the SQL of each statement that the job has prepared more than once. */
+  function repeatedBy(job: () => unknown) {
+    for (const spy of spies) spy.resetCalls();
+    job();
+    const texts = spies.flatMap(({ calls }) => calls.map((call) => call.arguments[0]));
+    return texts.filter((text, i) => texts.indexOf(text) < i).sort();
+  }
+  function scrubFile() {
+    const reader = openForReading(scratch.file);
+    assert.deepEqual(scrub(reader).problems, []);
+    reader.close();
+  }
+
+  const { database, writeGroup } = replayInto(scratch.file, recordedHistories["rules 13"]());
+  for (let group = 0; group < 40; group++) writeGroup();
+  const young = repeatedBy(scrubFile);
+  assert.deepEqual(
+    repeatedBy(() => {
+      while (writeGroup());
+    }),
+    [],
+  );
+  assert.deepEqual(repeatedBy(scrubFile), young);
+  database.close();
+});
