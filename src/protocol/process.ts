@@ -177,6 +177,8 @@ export interface ScrubStatus {
   /** The first damage that this scrub found, if any. */
   readonly problem?: string;
   readonly isRunning?: boolean;
+  /** A routine scrub is due, and has no verdict yet. Replicas with higher ids let it go first. */
+  readonly isDue?: boolean;
   /** Why there has been no verdict for a day, if so. */
   readonly overdue?: string;
   /** The replica rebuilds its damaged database as soon as the others can replace it. */

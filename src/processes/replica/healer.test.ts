@@ -11,7 +11,7 @@ import { position } from "../../lib/units.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import { CopyMark } from "../../storage/sqlite/file/copy-mark.ts";
 import { Healer } from "./healer.ts";
-import { firstScrubDelayMs, Scrubber } from "./scrubber.ts";
+import { Scrubber } from "./scrubber.ts";
 
 const hourSeconds = 3_600;
 
@@ -33,6 +33,8 @@ class FakeReplica {
   row: Partial<ProcessRow> = {};
   afterScrub = (): void => {};
   readonly scrubbedAt: number[] = [];
+  readonly finishedAt: number[] = [];
+  #running: PromiseWithResolvers<void> | undefined;
 
   constructor(group: Group, id: number) {
     this.#group = group;
@@ -46,13 +48,13 @@ class FakeReplica {
 
   get status(): ProcessRow {
     const { id, hash } = this;
-    const reports = [{ position: this.#group.seconds, hash }];
+    const reports = [{ position: this.#group.position, hash }];
     return {
       ...{ name: `order-${id}`, role: "order", id, pid: id, address: "", port: 0, restarts: 0 },
       ...{ up: true, life: "ready", state: this.isRecovering ? "recovering" : "follower" },
       // The same hash is reported three times, and must count once.
       ...(!this.isRecovering && {
-        position: this.#group.seconds,
+        position: this.#group.position,
         stateHash: hash,
         hashes: reports,
         recentHashes: reports,
@@ -73,6 +75,12 @@ class FakeReplica {
     this.copyMark.finish(this.#group.seconds + 1);
   }
 
+  poll(): void {
+    if (this.#group.seconds >= (this.scrubbedAt.at(-1) ?? 0) + this.#group.scrubSeconds)
+      this.#running?.resolve();
+    void this.healer.poll();
+  }
+
   restart(): void {
     this.healer = this.#start(false);
   }
@@ -84,6 +92,11 @@ class FakeReplica {
       const problems = this.isDamaged ? ["a row is missing"] : [];
       const hash = new HashSum().value();
       this.scrubbedAt.push(group.seconds);
+      if (group.scrubSeconds > 0) {
+        this.#running = Promise.withResolvers();
+        await this.#running.promise;
+      }
+      this.finishedAt.push(group.seconds);
       this.afterScrub();
       return { position: position(0), stored: hash, computed: hash, orders: 0, problems };
     };
@@ -92,11 +105,17 @@ class FakeReplica {
       wasRebuilt,
       copyMark: this.copyMark,
       scrubber: new Scrubber(
-        { digest, position: () => group.seconds, now: () => group.seconds * 1_000, warn() {} },
-        wasRebuilt ? 0 : firstScrubDelayMs(this.id - 1),
+        {
+          digest,
+          stopPacedCheck: () => this.#running?.reject(new Error("stopped")),
+          position: () => group.position,
+          now: () => group.seconds * 1_000,
+          warn() {},
+        },
+        wasRebuilt,
       ),
       state: () => ({
-        ...{ position: group.seconds, activePosition: group.activePosition },
+        ...{ position: group.position, activePosition: group.activePosition },
         ...{ replicaCount: group.replicas.length, mayScrub: !this.isRecovering },
       }),
       cluster: async () => group.status(),
@@ -114,8 +133,11 @@ class FakeReplica {
 }
 
 class Group {
-  /** The time, and the position of every replica. */
   seconds = 0;
+  /** The position of every replica. */
+  position = 0;
+  commandsPerSecond = 1;
+  scrubSeconds = 0;
   activePosition = 0;
   statusRequests = 0;
   leader = 1;
@@ -145,7 +167,9 @@ class Group {
   async run(seconds: number): Promise<void> {
     for (const end = this.seconds + seconds; this.seconds < end; ) {
       this.seconds += 5;
-      await Promise.all(this.replicas.map(({ healer }) => healer.poll()));
+      this.position += 5 * this.commandsPerSecond;
+      for (const replica of this.replicas) replica.poll();
+      await new Promise(setImmediate);
     }
   }
 }
@@ -157,10 +181,59 @@ test("a replica scrubs a minute after its start, and then every 12 hours", async
     group.replicas.map(({ scrubbedAt }) => scrubbedAt),
     [
       [60, 43_260],
-      [70, 43_270],
+      [65, 43_265],
     ],
   );
-  assert.equal(group.statusRequests, 0, "two replicas cannot outvote each other");
+  assert.equal(
+    group.statusRequests,
+    5,
+    "two replicas cannot outvote each other, and ask only whose turn it is",
+  );
+});
+
+test("under drawn loads, routine scrubs avoid sales and each other, and all begin within an hour", async () => {
+  const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
+  for (let seed = firstSeed; seed < firstSeed + byDepth(5, 25, 1_000); seed++) {
+    const replay = `BAZAAR_TEST_SEED=${seed}`;
+    const random = seededRandom(seed);
+    const group = new Group(integerBetween(random, 1, 5));
+    group.scrubSeconds = 5 * integerBetween(random, 1, 200);
+    const saleShare = 1.2 * random();
+    while (group.seconds < 60 + hourSeconds + group.scrubSeconds) {
+      if (group.seconds % 100 === 0) group.commandsPerSecond = random() < saleShare ? 5_000 : 50;
+      await group.run(5);
+      const running = group.replicas.filter(({ status }) => status.scrub?.isRunning).length;
+      if (group.commandsPerSecond > 50 && group.seconds < 41 * 60) assert.equal(running, 0, replay);
+      if (group.seconds < 61 * 60) assert.ok(running <= 1, replay);
+    }
+    for (const { finishedAt } of group.replicas) assert.equal(finishedAt.length, 1, replay);
+  }
+});
+
+test("a scrub that a sale has stopped starts over a minute after it, and waits for no dead replica", async () => {
+  const group = new Group(2);
+  group.scrubSeconds = 100;
+  group.replica(1).row = { up: false };
+  await group.run(100);
+  group.commandsPerSecond = 200;
+  await group.run(100);
+  group.commandsPerSecond = 199;
+  await group.run(200);
+  assert.deepEqual([group.replica(2).scrubbedAt, group.replica(2).finishedAt], [[60, 260], [360]]);
+});
+
+test("a sale delays no scrub that confirms a finding, was requested or follows a rebuild", async () => {
+  const group = new Group();
+  group.scrubSeconds = 20;
+  group.replica(1).isDamaged = true;
+  await group.run(80);
+  group.commandsPerSecond = 5_000;
+  await group.run(180);
+  assert.deepEqual(group.rebuilt, [1]);
+  assert.deepEqual(
+    group.replicas.map(({ finishedAt }) => finishedAt.length),
+    [3, 1, 1],
+  );
 });
 
 test("a scrub without a verdict is repeated after growing pauses, and is overdue after a day", async () => {
@@ -191,8 +264,10 @@ test("a finding that a second scrub does not confirm is dropped", async () => {
 test("idle replicas compare hashes once a minute, but one that omits a change is outvoted at the next poll", async () => {
   const group = new Group();
   await group.run(125);
+  group.statusRequests = 0;
+  await group.run(180);
   assert.equal(group.statusRequests, 3 * 3);
-  group.activePosition = 126;
+  group.activePosition = 306;
   for (const id of [1, 2]) group.replica(id).hash = "changed";
   await group.run(5);
   assert.deepEqual(group.rebuilt, [3]);
@@ -240,7 +315,7 @@ test("only an agreement on the copied state confirms a copy, and that survives a
 
 test("a clean scrub from before a finding does not justify a rebuild", async () => {
   const group = new Group();
-  await group.run(75);
+  await group.run(65);
   for (const replica of group.replicas) replica.isDamaged = true;
   await group.run(300);
   assert.deepEqual(group.rebuilt, []);

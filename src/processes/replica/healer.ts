@@ -45,6 +45,14 @@ export interface HealerOwner {
   rebuild(reason: string): void;
 }
 
+/** Routine scrubs run one at a time. Of the replicas whose scrubs are due, the one with the lowest id goes first. */
+function isTurnToScrub(name: string, cluster: ClusterStatus): boolean {
+  // A replica that does not answer has only an old status.
+  const replicas = replicasOf(cluster).filter(({ up, silent }) => up && !silent);
+  const [first] = replicas.filter(({ scrub }) => scrub?.isDue).toSorted((a, b) => a.id - b.id);
+  return first?.name === name && !replicas.some(({ scrub }) => scrub?.isRunning);
+}
+
 export class Healer {
   readonly #owner: HealerOwner;
   /** The highest position at which all replicas are known to agree, or 0 if they have not since the start. */
@@ -65,11 +73,12 @@ export class Healer {
   }
 
   get status(): ScrubStatus {
-    const { status } = this.#owner.scrubber;
+    const { status, isDue } = this.#owner.scrubber;
     const isDamaged = status.problem !== undefined;
     const requestedPosition = isDamaged ? status.position : this.#disputedPosition;
     return {
       ...status,
+      ...(isDue && this.#owner.state().mayScrub && { isDue }),
       ...(requestedPosition !== undefined && { requestedPosition }),
       ...(this.#disputedPosition !== undefined && { disputedPosition: this.#disputedPosition }),
       ...(isDamaged && this.#wantsRebuild && { wantsRebuild: true }),
@@ -78,16 +87,26 @@ export class Healer {
   }
 
   async poll(): Promise<void> {
-    if (!this.#isAsking && this.#isComparisonDue()) {
-      this.#isAsking = true;
-      this.#idlePolls = 0;
-      // Ignore a failure: if the supervisor does not respond, this process is about to end anyway.
-      const cluster = await this.#owner.cluster().catch(() => undefined);
-      this.#isAsking = false;
-      if (cluster !== undefined && !this.#isClosed) this.#judge(cluster);
-    }
-    if (!this.#isClosed && this.#owner.state().mayScrub)
-      await this.#owner.scrubber.poll(this.#scrubRequestedPosition);
+    const { name, scrubber, state } = this.#owner;
+    const isAlone = state().replicaCount === 1;
+    const compares = !this.#isAsking && this.#isComparisonDue();
+    const { isDue, isRunning } = this.status;
+    const cluster = compares || (isDue && !isRunning && !isAlone) ? await this.#askForStatus() : undefined;
+    if (compares && cluster !== undefined && !this.#isClosed) this.#judge(cluster);
+    if (this.#isClosed || !state().mayScrub) return;
+    await scrubber.poll({
+      requestedPosition: this.#scrubRequestedPosition,
+      isOwnTurn: isAlone || (cluster !== undefined && isTurnToScrub(name, cluster)),
+    });
+  }
+
+  async #askForStatus(): Promise<ClusterStatus | undefined> {
+    if (this.#isAsking) return undefined;
+    this.#isAsking = true;
+    // Ignore a failure: if the supervisor does not respond, this process is about to end anyway.
+    const cluster = await this.#owner.cluster().catch(() => undefined);
+    this.#isAsking = false;
+    return cluster;
   }
 
   close(): void {
@@ -108,6 +127,7 @@ export class Healer {
   }
 
   #judge(cluster: ClusterStatus): void {
+    this.#idlePolls = 0;
     this.#recordComparison(cluster);
     const position = findDivergencePosition(this.#owner.name, cluster);
     const reason =

@@ -56,7 +56,7 @@ import {
 } from "./lost-log-advice.ts";
 import { type OpenedLog, openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
-import { firstScrubDelayMs, Scrubber } from "./scrubber.ts";
+import { Scrubber } from "./scrubber.ts";
 import { replicaMetricSamples, replicaStatus } from "./status.ts";
 
 /** How long a failing replica waits for its store to flush. The disk may be full. */
@@ -500,17 +500,18 @@ function formatDigest(digest: Digest): StateDigest {
 }
 
 /** Creates the scrubber of this replica's database. */
-function createScrubber({ config, host, store, isUnverified, market, recovery }: ReplicaContext): Scrubber {
+function createScrubber({ host, store, isUnverified, market, recovery }: ReplicaContext): Scrubber {
   // The start has verified neither a rebuilt database nor one that an older release wrote.
   const isUrgent = recovery !== undefined || isUnverified;
   return new Scrubber(
     {
       digest: (isPaced) => store.digest(isPaced),
+      stopPacedCheck: () => store.stopPacedScrub(),
       position: () => market.position,
       now: () => performance.now(),
       warn: (message) => host.emit({ kind: "warning", message }),
     },
-    isUrgent ? 0 : firstScrubDelayMs(config.orders.filter(({ id }) => id < config.id).length),
+    isUrgent,
   );
 }
 

@@ -1,6 +1,9 @@
 /**
  * Decides when a replica scrubs its database, and keeps the last verdict. A *scrub* reads the whole database in the
  * background, to find damage before a query does. Nothing is stored, because every start scrubs again.
+ *
+ * A scrub is *urgent* if a replica has requested it, if it must confirm a finding, or if the start could not verify the
+ * database. All others are *routine*, and yield to a sale and to the other replicas' scrubs for a limited time.
  */
 import type { ScrubStatus } from "../../protocol/process.ts";
 import type { Digest } from "../../storage/store/port.ts";
@@ -8,11 +11,12 @@ import type { Digest } from "../../storage/store/port.ts";
 const hourMs = 3_600_000;
 
 const scrubTimes = {
-  /** The first scrub waits until the rush after a restart is over. */
-  firstMs: 60_000,
-  /** Replicas that start together begin their first scrubs this far apart. */
-  staggerMs: 10_000,
+  /** A routine scrub waits this long after a start and after heavy load, so that the rush is over. */
+  calmMs: 60_000,
   everyMs: 12 * hourMs,
+  /** How long a due scrub yields to heavy load. The rest of `yieldMsMax` lets the replicas take turns in an endless sale. */
+  yieldToLoadMsMax: 40 * 60_000,
+  yieldMsMax: hourMs,
   /** The pause after a scrub without a verdict. It doubles each time. */
   retryMsMin: 60_000,
   retryMsMax: hourMs,
@@ -20,12 +24,22 @@ const scrubTimes = {
   overdueMs: 24 * hourMs,
 } as const;
 
-/** The usual delay of the first scrub, for a replica that has `rank` replicas with lower ids. */
-export const firstScrubDelayMs = (rank: number): number => scrubTimes.firstMs + rank * scrubTimes.staggerMs;
+/** The load is heavy from this many commands a second. A checkout has two. */
+const heavyCommandsPerSecond = 200;
+
+/** What the other replicas' statuses mean for this replica's scrubs. */
+export interface PeerScrubs {
+  /** The highest position at which any replica requests a scrub, or 0. */
+  readonly requestedPosition: number;
+  /** False while another replica scrubs, or goes first. */
+  readonly isOwnTurn: boolean;
+}
 
 export interface ScrubberOwner {
   /** Checks the database. Rejects if there is no verdict. A call stops a paced check that is still running. */
   digest(isPaced: boolean): Promise<Digest>;
+  /** Makes a running paced check reject. */
+  stopPacedCheck(): void;
   /** The position of the market in memory. The one in a damaged database cannot be trusted. */
   position(): number;
   /** The monotonic clock, in milliseconds. */
@@ -37,6 +51,13 @@ export class Scrubber {
   readonly #owner: ScrubberOwner;
   #verdict: Pick<ScrubStatus, "finishedAtMs" | "position" | "problem"> = {};
   #dueAtMs: number;
+  #isUrgent: boolean;
+  #retryAtMs = 0;
+  /** The time and position of the previous poll, which give the load. */
+  #previous: { readonly atMs: number; readonly position: number };
+  #calmAtMs = 0;
+  /** Whether the running scrub was told to stop because of the load, which is no failure. */
+  #isYielding = false;
   #overdueAtMs: number;
   #isOverdue = false;
   #retryPauseMs: number = scrubTimes.retryMsMin;
@@ -47,9 +68,11 @@ export class Scrubber {
   #isSuspect = false;
   #wasEverClean = false;
 
-  constructor(owner: ScrubberOwner, firstDelayMs: number) {
+  constructor(owner: ScrubberOwner, isFirstUrgent: boolean) {
     this.#owner = owner;
-    this.#dueAtMs = owner.now() + firstDelayMs;
+    this.#isUrgent = isFirstUrgent;
+    this.#dueAtMs = owner.now() + scrubTimes.calmMs;
+    this.#previous = { atMs: owner.now(), position: owner.position() };
     this.#overdueAtMs = owner.now() + scrubTimes.overdueMs;
   }
 
@@ -61,27 +84,61 @@ export class Scrubber {
     };
   }
 
+  /** Whether a routine scrub is due, and does not pause after a failure. */
+  get isDue(): boolean {
+    return this.#owner.now() >= Math.max(this.#dueAtMs, this.#retryAtMs);
+  }
+
   /** Whether any scrub of this process has found no damage. */
   get wasEverClean(): boolean {
     return this.#wasEverClean;
   }
 
-  /**
-   * Runs a paced scrub if one is due. One is also due if the last began before the position `requestedPosition`, unless it
-   * found damage or failed. Never rejects.
-   */
-  async poll(requestedPosition = 0): Promise<void> {
-    const { now } = this.#owner;
-    this.#isOverdue = now() > this.#overdueAtMs;
-    if (this.#runningChecks > 0) return;
+  /** Runs a paced scrub if it is time for one, and stops a routine one under heavy load. Never rejects. */
+  async poll({ requestedPosition, isOwnTurn }: PeerScrubs): Promise<void> {
+    const nowMs = this.#owner.now();
+    this.#isOverdue = nowMs > this.#overdueAtMs;
+    this.#measureLoad(nowMs);
+    const isUrgent = this.#isUrgent || this.#isRequested(requestedPosition);
+    const lateMs = nowMs - this.#dueAtMs;
+    const yieldsToLoad = !isUrgent && nowMs < this.#calmAtMs && lateMs < scrubTimes.yieldToLoadMsMax;
+    if (yieldsToLoad) {
+      // A paused scrub would keep its copy of the state during the sale. So it ends, and later starts over.
+      this.#isYielding = true;
+      this.#owner.stopPacedCheck();
+    } else if (this.#runningChecks === 0 && nowMs >= this.#retryAtMs) {
+      this.#isUrgent = isUrgent;
+      if (isUrgent || lateMs >= (isOwnTurn ? 0 : scrubTimes.yieldMsMax)) await this.#scrub();
+    }
+  }
+
+  #measureLoad(atMs: number): void {
+    const position = this.#owner.position();
+    const seconds = Math.max(1, (atMs - this.#previous.atMs) / 1_000);
+    if (position - this.#previous.position >= heavyCommandsPerSecond * seconds)
+      this.#calmAtMs = atMs + scrubTimes.calmMs;
+    this.#previous = { atMs, position };
+  }
+
+  /** A request is answered by a scrub that began at or after its position, and by any finding. */
+  #isRequested(requestedPosition: number): boolean {
     const { position = 0, problem } = this.#verdict;
-    const isRequested = position < requestedPosition && requestedPosition <= this.#owner.position();
-    if (isRequested && problem === undefined && this.#failure === undefined) this.#dueAtMs = now();
+    return (
+      problem === undefined && position < requestedPosition && requestedPosition <= this.#owner.position()
+    );
+  }
+
+  /** Runs a paced check, and a second one if a finding needs confirmation. */
+  async #scrub(): Promise<void> {
     try {
-      while (now() >= this.#dueAtMs && this.#runningChecks === 0) await this.check(true);
+      do {
+        this.#isYielding = false;
+        await this.check(true);
+      } while (this.#isUrgent && this.#runningChecks === 0);
     } catch (error) {
+      if (this.#isYielding) return;
       this.#failure = error instanceof Error ? error.message : String(error);
-      this.#dueAtMs = now() + this.#retryPauseMs;
+      this.#retryAtMs = this.#owner.now() + this.#retryPauseMs;
       this.#retryPauseMs = Math.min(2 * this.#retryPauseMs, scrubTimes.retryMsMax);
     }
   }
@@ -103,8 +160,10 @@ export class Scrubber {
     const { now, warn } = this.#owner;
     const needsConfirmation = problem !== undefined && !this.#isSuspect;
     this.#isSuspect = problem !== undefined;
-    this.#dueAtMs = now() + (needsConfirmation ? 0 : scrubTimes.everyMs);
+    this.#isUrgent = needsConfirmation;
+    this.#retryAtMs = 0;
     if (needsConfirmation) return;
+    this.#dueAtMs = now() + scrubTimes.everyMs;
     if (problem === undefined) this.#wasEverClean = true;
     else if (this.#verdict.problem === undefined)
       warn(`A scrub found damage in the database: ${problem}. \`bazaar status\` says what to do.`);

@@ -3,7 +3,7 @@ import { longTest } from "../../lib/depth.test-support.ts";
 import { createFilledDatabase, failsWith, Scratch } from "./scratch.test-support.ts";
 
 longTest(
-  "a paced scrub ends without a verdict when a deep check or a copy begins, or the store closes",
+  "a paced scrub ends without a verdict when it is stopped, a deep check or a copy begins, or the store closes",
   async () => {
     const scratch = new Scratch();
     scratch.begin();
@@ -16,6 +16,7 @@ longTest(
           event(),
         ]);
       await interrupt(async () => assert.deepEqual((await store.digest()).problems, []));
+      await interrupt(async () => store.stopPacedScrub());
       await interrupt(() => store.close());
       store = await scratch.open();
       await interrupt(() => store.beginCopy());

@@ -14,7 +14,7 @@ export class ScrubThreads {
 
   /** Takes over the thread. An unpaced scrub stops the paced ones, because each holds the whole state in memory. */
   run(thread: ReadThread, isPaced: boolean): Promise<Digest> {
-    if (!isPaced) this.stop((other) => other.isPaced);
+    if (!isPaced) this.stopPaced();
     // The simulator also runs in browsers, which may have no shared memory.
     const control = {
       isPaced,
@@ -28,6 +28,10 @@ export class ScrubThreads {
   /** Makes the running scrubs reject after their current transaction. */
   stop(matches: (control: ScrubControl) => boolean = () => true): void {
     for (const control of this.#running.keys()) if (matches(control)) Atomics.store(control.stopFlag, 0, 1);
+  }
+
+  stopPaced(): void {
+    this.stop(({ isPaced }) => isPaced);
   }
 
   async close(): Promise<void> {

@@ -504,6 +504,11 @@ export class SqliteStore implements Store {
     return this.#scrubs.run(thread, isPaced);
   }
 
+  /** Makes a paced `digest` reject after its current transaction. */
+  stopPacedScrub(): void {
+    this.#scrubs.stopPaced();
+  }
+
   /**
    * Flushes and closes the store. On a full disk, the current write is tried once more, and unwritten rows are then
    * dropped, because the log can replay them.
