@@ -21,6 +21,9 @@ if (!isNewEnough(process.versions.node)) {
   const problem = `bazaar needs Node ${needed.major}.${needed.minor} or newer; this is ${process.versions.node} (${process.execPath}).`;
   await handOver({ problem, isCheckout, isNewEnough });
 }
+const { applyMemorySettings } = await import("./memory-settings.mjs");
+applyMemorySettings(import.meta.main);
+
 if (process.env.BAZAAR_LAUNCHER_PID === `${process.ppid}`) {
   // The launcher cannot pass on SIGKILL.
   const { stopWithParent } = await import("./run-child.mjs");

@@ -91,6 +91,9 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     format: "esm",
     platform: "node",
     target: "node24",
+    // Every thread keeps its source text in memory. Names and short lines remain, so that stack traces are readable.
+    minifyWhitespace: true,
+    lineLimit: 120,
     packages: "external",
     plugins: [lazyExports],
     metafile: true,

@@ -2,9 +2,11 @@
  * Runs one process of the market: receives its configuration from the supervisor, and starts it as a front-end, catalog
  * or order replica.
  */
+
 import { flushCompileCache } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { assert } from "../../lib/assert.ts";
+import { collectWhenIdle } from "../../lib/threads/idle-collection.ts";
 import { type StartRole, SupervisedProcessHost } from "../../processes/supervisor/children/process-host.ts";
 import type { CourseConfig } from "../../protocol/course.ts";
 import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
@@ -41,6 +43,7 @@ export function runRole<Role extends ProductionConfig["role"]>(
   role: Role,
   start: RoleStartFunction<Role>,
 ): void {
+  collectWhenIdle();
   new SupervisedProcessHost(roleStarter(role, start));
 }
 

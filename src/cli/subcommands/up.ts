@@ -7,6 +7,7 @@ import { present } from "../../lib/assert.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { writeDurably } from "../../lib/files/durable-file.ts";
+import { collectWhenIdle } from "../../lib/threads/idle-collection.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { encodeBootstrapFile } from "../../processes/replica/bootstrap-file.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
@@ -129,6 +130,7 @@ export async function run(
   onDirectoryDeleted(directory, () =>
     stopWithError(up, `${directory} was deleted while Bazaar ran: stopping. Orders since then are lost.`),
   );
+  collectWhenIdle();
   announceStart(up, system);
   for (const warning of course.warnings) warn(warning);
 

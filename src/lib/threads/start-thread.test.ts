@@ -51,6 +51,22 @@ test("a preloaded thread starts even after its source files were deleted", async
   await thread.terminate();
 });
 
+test("the main thread's limit on its young generation does not override that of a thread", (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-thread-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const entry = pathToFileURL(join(directory, "entry.js"));
+  writeFileSync(
+    entry,
+    `import v8 from "node:v8"; console.log(String(v8.getHeapStatistics().heap_size_limit / 2 ** 20));`,
+  );
+  const code = `import("${import.meta.resolve("./start-thread.ts")}").then(({ startThread }) =>
+    startThread(new URL("${entry}"), 0, { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: 100 }));`;
+  assert.equal(
+    execFileSync(process.execPath, ["--max-semi-space-size=16", "--eval", code], { encoding: "utf8" }),
+    "112\n",
+  );
+});
+
 test("`stripTypes` caches its output on disk, and regenerates a cached file that is damaged", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-javascript-"));
   t.after(() => rmSync(directory, { recursive: true }));

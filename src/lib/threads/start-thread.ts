@@ -8,7 +8,9 @@
  * TypeScript does not use WebAssembly. As a further benefit, all threads run the same code, even if the files were
  * replaced since the first start.
  */
+
 import { readFileSync } from "node:fs";
+import { setFlagsFromString } from "node:v8";
 import { type ResourceLimits, Worker } from "node:worker_threads";
 import { stripTypes } from "./strip-types.ts";
 
@@ -55,6 +57,8 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
   const { href } = entry;
   cacheModuleSources(href);
   const workerData: ThreadData<Data> = { entry: href, sources: sourcesByUrl, data };
+  // This flag has already sized the main thread's heap. If it stayed set, it would override `resourceLimits`.
+  setFlagsFromString("--max-semi-space-size=0");
   return new Worker(threadBootstrapCode, { eval: true, workerData, resourceLimits });
 }
 

@@ -6,6 +6,7 @@ import { hash } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { getCompileCacheDir, stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
+import { withoutWarnings } from "./without-warnings.ts";
 
 /** A cached file begins with the digest of its contents, so that a file truncated by a power failure is detected. */
 const digestLength = 64;
@@ -17,20 +18,9 @@ export function stripTypes(source: string): string {
   const file = directory === undefined ? undefined : join(directory, `${sha256Hex(source)}.js`);
   const cached = file === undefined ? undefined : readCached(file);
   if (cached !== undefined) return cached;
-  const javascript = stripTypesWithoutWarning(source);
+  const javascript = withoutWarnings(() => stripTypeScriptTypes(source, { mode: "strip" }));
   if (file !== undefined) writeCached(file, javascript);
   return javascript;
-}
-
-/** Strips types without Node's "experimental" warning, which would appear in every command that opens a store. */
-function stripTypesWithoutWarning(source: string): string {
-  const emitWarning = Reflect.get(process, "emitWarning");
-  process.emitWarning = () => {};
-  try {
-    return stripTypeScriptTypes(source, { mode: "strip" });
-  } finally {
-    process.emitWarning = emitWarning;
-  }
 }
 
 function readCached(file: string): string | undefined {

@@ -1,9 +1,11 @@
 /**
  * The SQLite store's reader thread. It answers queries from committed transactions, and never blocks the writer thread.
  */
+
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../lib/assert.ts";
 import type { OperatingFailure } from "../../lib/failure.ts";
+import { collectWhenIdle } from "../../lib/threads/idle-collection.ts";
 import type { ThreadData } from "../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
 import { StoreDamage } from "./file/damage.ts";
@@ -33,6 +35,7 @@ const startupQueries: readonly string[] = [
 const storePort = present(parentPort, "the thread that started the reader");
 const { file, inBackground = false } = (workerData as ThreadData<ReaderOptions>).data;
 
+collectWhenIdle();
 try {
   if (inBackground) lowerThreadPriority();
   const database = openForReading(file);

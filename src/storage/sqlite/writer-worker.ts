@@ -12,6 +12,7 @@ import { schema } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
+import { collectWhenIdle } from "../../lib/threads/idle-collection.ts";
 import type { ThreadData } from "../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
@@ -162,6 +163,7 @@ function createWriters(opened: Database.Database): void {
   stateCopyWriter = copyWriter(opened, indexes);
 }
 
+collectWhenIdle();
 storePort.on("message", (message: ThreadCall | "close") => {
   if (message !== "close") waitingCalls.push(message);
   if (message === "close" || retryTimer === undefined) executeCalls();

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { longTest } from "../depth.test-support.ts";
+
+/** Runs ten periods in a process that has made 90 MiB of old objects, and keeps some of them. */
+async function afterPeriods({ keptShare = 0, isBusy = false }) {
+  const program = `
+    import { runInNewContext } from "node:vm";
+    import { setImmediate, setTimeout } from "node:timers/promises";
+    import { getHeapStatistics } from "node:v8";
+    import { collectWhenIdle } from "${import.meta.resolve("./idle-collection.ts")}";
+    globalThis.objects = Array.from({ length: 2_000_000 }, (_, i) => ({ a: i, b: i, c: i }));
+    objects.length *= ${keptShare};
+    await setTimeout(1);
+    let periods = 0;
+    const measure = performance.eventLoopUtilization;
+    performance.eventLoopUtilization = (since) => (since && periods++, measure(since));
+    collectWhenIdle(100);
+    while (periods < 10) await (${isBusy} ? setImmediate() : setTimeout(300));
+    // Only the collection that stops the thread exposes this function.
+    const isStopped = runInNewContext("typeof gc") === "function";
+    console.log(JSON.stringify({ isStopped, isSmall: getHeapStatistics().total_physical_size < 2 ** 25 }));`;
+  const flags = ["--no-memory-reducer", "--max-semi-space-size=16", "--input-type=module"];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, "--eval", program]);
+  assert.equal(stderr, "");
+  return JSON.parse(stdout);
+}
+
+longTest("an idle thread gives its garbage back", async () => {
+  assert.deepEqual(await afterPeriods({}), { isStopped: true, isSmall: true });
+});
+
+longTest("a thread is not stopped if it is busy, or has many live objects", async () => {
+  for (const options of [{ isBusy: true }, { keptShare: 1 }])
+    assert.deepEqual(await afterPeriods(options), { isStopped: false, isSmall: false });
+});

@@ -1,0 +1,59 @@
+/**
+ * Gives a thread's garbage back to the operating system once the thread is idle. V8 collects only while a thread
+ * allocates, so after a sale each heap would keep its largest size.
+ *
+ * Only a collection that stops the thread unmaps the free pages, and it takes about 3 ms for each MiB of live objects.
+ * A long pause would delay an order, or cause an election. So an incremental collection first shows how much is live.
+ */
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { measureMemory, runInNewContext } from "node:vm";
+import { withoutWarnings } from "./without-warnings.ts";
+
+const mebibyte = 2 ** 20;
+
+/** A thread is idle if it has worked for less than this share of one period. */
+const idleUtilizationMax = 0.05;
+/** Each thread draws its period, so that the replicas do not pause together. */
+const periodMs = { min: 15_000, spread: 5_000 } as const;
+/** A heap that has changed by less since the last collection is not worth a pause. One that shrank has kept its free pages. */
+const changeBytesMin = 8 * mebibyte;
+/** A thread with more live objects is never stopped. */
+const liveBytesMax = 48 * mebibyte;
+/** V8 collects before a heap has grown fourfold, so a larger one has too many live objects. */
+const usedBytesMax = 4 * liveBytesMax;
+
+/** The memory that the heap and its buffers occupy. */
+function footprintBytes(): number {
+  const { total_physical_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  return heapBytes + bufferBytes;
+}
+
+/** The size of the objects that a collection may have to move, including garbage. */
+const oldSpaceBytes = (): number =>
+  getHeapSpaceStatistics().find(({ space_name: name }) => name === "old_space")?.space_used_size ??
+  Number.POSITIVE_INFINITY;
+
+async function collectGarbage(): Promise<void> {
+  if (oldSpaceBytes() > usedBytesMax) return;
+  // Node has no other way to start an incremental collection.
+  if (oldSpaceBytes() > liveBytesMax) await withoutWarnings(() => measureMemory({ execution: "eager" }));
+  if (oldSpaceBytes() > liveBytesMax) return;
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc")({ type: "major", execution: "sync", flavor: "last-resort" });
+}
+
+/** Call it once in each thread that runs for long. It does not keep the thread alive. */
+export function collectWhenIdle(everyMs: number = periodMs.min + Math.random() * periodMs.spread): void {
+  let periodStart = performance.eventLoopUtilization();
+  let collectedBytes = 0;
+  async function endPeriod(): Promise<void> {
+    const isIdle = performance.eventLoopUtilization(periodStart).utilization < idleUtilizationMax;
+    if (isIdle && Math.abs(footprintBytes() - collectedBytes) >= changeBytesMin) {
+      await collectGarbage();
+      collectedBytes = footprintBytes();
+    }
+    periodStart = performance.eventLoopUtilization();
+    timer.refresh();
+  }
+  const timer = setTimeout(() => void endPeriod(), everyMs).unref();
+}
