@@ -60,13 +60,16 @@ export function mainThreadSeconds(pid: number): number {
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / ticksPerSecond;
 }
 
-/** Returns the total memory of these processes. Pages that several processes share count once. */
-export function memoryMiB(pids: readonly number[]): number {
+/**
+ * Returns the total memory of these processes. Pages that several processes share count once. `Pss_Anon` leaves out
+ * mapped files, which the kernel can evict.
+ */
+export function memoryMiB(pids: readonly number[], field: "Pss" | "Pss_Anon" = "Pss"): number {
   let kibibytes = 0;
   for (const pid of pids) {
     try {
       const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "latin1");
-      kibibytes += Number(/^Pss: +(\d+)/m.exec(rollup)?.[1] ?? 0);
+      kibibytes += Number(new RegExp(`^${field}: +(\\d+)`, "m").exec(rollup)?.[1] ?? 0);
     } catch {
       // The process has exited.
     }

@@ -42,7 +42,11 @@ const memorySampleEveryMs = 5_000;
 /** The market's `secondsPerItem`, keyed by the tenth after which it is set. */
 const secondsPerItemAfter: Readonly<Record<number, number>> = { 4: 30, 6: 1_800 };
 
-function describeLoad({ checkouts, isPlain, hasEmails }: SaleOptions): SaleLoad {
+export function describeLoad({
+  checkouts,
+  isPlain,
+  hasEmails,
+}: Pick<SaleOptions, "checkouts" | "isPlain" | "hasEmails">): SaleLoad {
   const lines = [{ id: 1, quantity: 1 }];
   // A short run does not sign tokens that it would never use.
   const buyers = Math.min(isPlain ? 200_000 : 500_000, 2 * checkouts);

@@ -1,0 +1,197 @@
+/** Everything that reads a market's history. Each job compares its result with what the market is known to contain. */
+import assert from "node:assert/strict";
+import { existsSync, rmSync } from "node:fs";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market, MarketOptions } from "../../lab/harness/market.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { countOrders } from "../../test/proof/large-market.ts";
+import { type Data, type Shop, sendRequest, token } from "../delay-shop.ts";
+import { type History, refundMinor } from "./history.ts";
+import { checkDeep, jobTimeoutMs, runSubcommand } from "./subcommands.ts";
+
+interface JobContext extends History {
+  readonly market: Market;
+  readonly shop: Shop;
+}
+
+export interface Job {
+  readonly name: string;
+  /** Gets a stopped market, and is not measured. */
+  readonly prepare?: (context: JobContext) => Promise<unknown>;
+  readonly run: (context: JobContext) => Promise<unknown>;
+}
+
+export const marketOptions: MarketOptions = { standalone: true, environment: { BAZAAR_TOKEN: token } };
+/** Jobs that take milliseconds are repeated this many times. */
+const repetitions = 20;
+const pageSize = 50;
+
+const start = ({ market }: JobContext): Promise<number> => market.up(marketOptions);
+
+async function backUp({ market, orders }: JobContext): Promise<void> {
+  const { errors } = await runSubcommand(market.data, "backup", market.file("backup"));
+  assert.ok(errors.includes(` ${orders} orders`), errors);
+}
+
+/** A market that starts with an empty archive takes a full copy, and verifies it. */
+async function archive({ market }: JobContext): Promise<void> {
+  await market.up({ ...marketOptions, words: ["--archive", market.file("archive")] });
+  const isArchived = async (): Promise<boolean | undefined> => {
+    const status = (await market.process("order-1")).archive;
+    assert.equal(status?.problem, undefined);
+    return status?.fullCopyAtMs !== undefined && status.isRestorable;
+  };
+  await eventually("the full copy", isArchived, jobTimeoutMs);
+}
+
+/** Returns a `prepare` that makes the backup or the archive, unless an earlier job has. */
+const provide =
+  (source: "backup" | "archive") =>
+  async (context: JobContext): Promise<void> => {
+    rmSync(context.market.file("restored"), { recursive: true, force: true });
+    if (existsSync(context.market.file(source))) return;
+    await (source === "archive" ? archive(context) : start(context).then(() => backUp(context)));
+    await context.market.stop();
+  };
+
+const restoreJob = (source: "backup" | "archive"): Job => ({
+  name: `restore-${source}`,
+  prepare: provide(source),
+  async run({ market, orders }) {
+    const { output } = await runSubcommand(market.file("restored"), "restore", market.file(source));
+    assert.ok(output.includes(` ${orders} orders`), output);
+  },
+});
+
+const exportJob = (what: string, rowsMin: (history: History) => number): Job => ({
+  name: `export-${what}`,
+  prepare: start,
+  async run(context) {
+    const { lines } = await runSubcommand(context.market.data, "export", what);
+    assert.ok(lines > rowsMin(context), `the export has only ${lines} lines`);
+  },
+});
+
+/** Requests the report of the three days around the first order, and repeats that while the replica sums its orders. */
+async function report({ market, shop, orders, refunds }: JobContext, by: "day" | "hour"): Promise<void> {
+  const firstMs = Date.parse(`${(await shop.data("GET /orders/0")).at}`);
+  const day = (offset: number): string => new Date(firstMs + offset * 86_400_000).toISOString().slice(0, 10);
+  const request = async (): Promise<string | false> => {
+    const { status, text } = await sendRequest(
+      market.url,
+      `GET /reports/sales?by=${by}&from=${day(-1)}&to=${day(1)}`,
+    );
+    assert.ok(status === 200 || status === 503, text);
+    return status === 200 && text;
+  };
+  const { data } = JSON.parse(await eventually("a report", request, jobTimeoutMs)) as {
+    data: { total: Data };
+  };
+  assert.deepEqual([data.total.orders, data.total.refundedMinor], [orders, refunds * refundMinor]);
+}
+
+/** Follows a list until it has filled a page or has ended, as the back office does. Resolves to the number of rows. */
+async function countListed(market: Market, path: string): Promise<number> {
+  let rows = 0;
+  for (let next: string | undefined = `${path}&limit=${pageSize}`; next !== undefined && rows < pageSize; ) {
+    const answer = await call(new URL(next, market.url).href, { token });
+    rows += Number(dataOf(answer).length);
+    next = /<(.+?)>/.exec(answer.headers.get("link") ?? "")?.[1];
+  }
+  return Math.min(rows, pageSize);
+}
+
+/** `rowsByPath` has the number of rows that each list must show. */
+const listJob = (name: string, rounds: number, rowsByPath: Readonly<Record<string, number>>): Job => ({
+  name,
+  prepare: start,
+  async run({ market }) {
+    for (let i = 0; i < rounds; i++)
+      for (const [path, rows] of Object.entries(rowsByPath))
+        assert.equal(await countListed(market, path), rows, path);
+  },
+});
+
+/** The jobs run in this order on one copy of the market, and each can run alone. */
+export const jobs: readonly Job[] = [
+  {
+    name: "start",
+    async run(context) {
+      await start(context);
+      assert.equal(await countOrders(context.market), context.orders);
+    },
+  },
+  { name: "scrub", prepare: start, run: ({ market }) => checkDeep(market) },
+  exportJob("orders", ({ orders }) => orders),
+  exportJob("payments", ({ orders, refunds }) => orders + refunds),
+  exportJob("taxes", ({ orders, refunds }) => orders + refunds),
+  exportJob("movements", ({ orders, parcels }) => 2 * orders + parcels),
+  {
+    name: "reports",
+    prepare: start,
+    async run(context) {
+      for (let i = 0; i < repetitions; i++) await report(context, i % 2 === 0 ? "day" : "hour");
+    },
+  },
+  listJob("lists", repetitions, {
+    "/orders?after=0": pageSize,
+    "/orders?name=item 1": pageSize,
+    "/orders?fulfillment=fulfilled": pageSize,
+    "/orders?fulfillment=partial": 0,
+    "/orders?customer=nobody": 0,
+    "/to-ship?after=0": pageSize,
+    "/holds?after=0": 0,
+    "/changes?after=0": pageSize,
+    "/stocks?sort=sales": 1,
+  }),
+  listJob("searches", 1, {
+    "/orders?q=High Street": pageSize,
+    "/orders?q=no such text": 0,
+    "/orders?status=cancelled": 0,
+    "/orders?owed=true": 0,
+  }),
+  {
+    name: "erasure",
+    prepare: start,
+    async run({ market, shop, orders }) {
+      const page = await shop.data<readonly Data[]>(`GET /orders?before=${Math.floor(orders / 3)}`);
+      const { number, customer } =
+        page.find((order) => order.customer) ?? assert.fail("no order has a customer");
+      await runSubcommand(market.data, "forget-customer", `${customer}`);
+      assert.doesNotMatch(await shop.text(`GET /orders/${number}`), /shop\.example/);
+    },
+  },
+  { name: "backup", prepare: start, run: backUp },
+  restoreJob("backup"),
+  { name: "full-copy", run: archive },
+  restoreJob("archive"),
+  {
+    name: "recover",
+    prepare: provide("archive"),
+    async run({ market, orders }) {
+      const { output } = await runSubcommand(
+        market.data,
+        "recover",
+        "--archive",
+        market.file("archive"),
+        "--json",
+      );
+      const { facts } = JSON.parse(output) as { facts: { contents: Record<string, Data> } };
+      // The disk, the log and the archive.
+      assert.deepEqual(
+        Object.values(facts.contents).map((source) => source.orders),
+        [orders, orders, orders],
+      );
+    },
+  },
+  {
+    // A new replica copies the state from its peer, as one does that is repaired or heals itself.
+    name: "rebuild",
+    prepare: ({ market }) => market.up({ ...marketOptions, standalone: false }),
+    async run({ market, orders }) {
+      await runSubcommand(market.data, "member", "add");
+      await market.untilHealthy(jobTimeoutMs);
+      assert.equal((await market.process("order-2")).orders, orders);
+    },
+  },
+];
