@@ -29,6 +29,7 @@ import type { Evidence } from "./evidence.ts";
 import { areRelated, type Lineage, readLineage } from "./lineage.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
 import { buildLogState } from "./log-state.ts";
+import { MarkList } from "./mark-list.ts";
 
 type Say = (line: string) => void;
 type Lineages = ReadonlyMap<string, Lineage | undefined>;
@@ -36,13 +37,16 @@ type Lineages = ReadonlyMap<string, Lineage | undefined>;
 type Kind = keyof Sales | "changes";
 
 /** A source's sales in order. Each is marked by its time and position, because copies reuse positions at other times. */
-type SaleMarks = Readonly<Record<Kind, number[]>>;
+type SaleMarks = Readonly<Record<Kind, MarkList>>;
 
 interface MarkedSource extends Pick<Contents, "untilMs" | "lastIndex" | "atUntil"> {
   readonly marks: SaleMarks;
   /** By source, the beginning of this history that it has given up. */
   readonly givenUp?: ReadonlyMap<string, SaleMarks>;
 }
+
+/** All sources are replayed in the same place, so that the disk needs room for only one more database. */
+const replayDirectory = (scratch: string): string => join(scratch, "replay");
 
 /**
  * Replays one source at a time in `scratch`. A source that cannot be read is reported, and left out. Throws
@@ -64,11 +68,11 @@ export async function countContents(
   for (const source of [...localSources(facts), ...archived.map(({ location }) => location)])
     lineages.set(source, await readLineage(source, evidence).catch(() => undefined));
   const read = async (source: string): Promise<MarkedSource> => {
-    if (source === "disk") return await markDatabase(local.newest?.database);
+    if (source === "disk") return await markDatabase(scratch, local.newest?.database);
     if (source !== "log") return await markHistory(source, lineages, { scratch, untilMs, say });
-    const { directory } = await buildLogState(evidence, local, join(scratch, "log"), say);
+    const { directory } = await buildLogState(evidence, local, replayDirectory(scratch), say);
     const database = openReadOnlyView(directory);
-    return await markDatabase(database).finally(() => database?.close());
+    return await markDatabase(scratch, database).finally(() => database?.close());
   };
   const marked = new Map<string, MarkedSource>();
   for (const source of lineages.keys()) {
@@ -93,7 +97,7 @@ function compareSources(marked: readonly [string, MarkedSource][], lineages: Lin
     marked.flatMap(([, { givenUp }]) => givenUp?.get(name) ?? []);
   return bySource((own, { marks, givenUp: _, ...details }) => {
     const common = (kind: Kind, all: readonly SaleMarks[]): number =>
-      Math.max(0, ...all.map((other) => commonPrefixLength(marks[kind], other[kind])));
+      Math.max(0, ...all.map((other) => marks[kind].commonPrefixLength(other[kind])));
     const commonSales = (all: readonly SaleMarks[]): Sales => ({
       orders: common("orders", all),
       others: common("others", all),
@@ -120,16 +124,13 @@ const countSales = ({ orders, others }: SaleMarks): Sales => ({
   others: others.length,
 });
 
-function commonPrefixLength(a: readonly number[], b: readonly number[]): number {
-  const different = a.findIndex((mark, i) => mark !== b[i]);
-  return different < 0 ? a.length : different;
-}
-
 async function markSales(
+  scratch: string,
   state: Parameters<typeof readChangesAfter>[0] | undefined,
   untilMs?: number,
 ): Promise<SaleMarks> {
-  const marks: SaleMarks = { orders: [], others: [], changes: [] };
+  const newList = (): MarkList => new MarkList(join(scratch, "marks"));
+  const marks: SaleMarks = { orders: newList(), others: newList(), changes: newList() };
   for await (const row of state ? readChangesAfter(state, position(0)) : []) {
     if (row.at > (untilMs ?? row.at)) break;
     const mark = row.at * 1_000 + (row.position % 1_000);
@@ -142,8 +143,8 @@ async function markSales(
   return marks;
 }
 
-const markDatabase = async (database: ReadOnlyView | undefined): Promise<MarkedSource> => ({
-  marks: await markSales(database && { store: database, market: database }),
+const markDatabase = async (scratch: string, database: ReadOnlyView | undefined): Promise<MarkedSource> => ({
+  marks: await markSales(scratch, database && { store: database, market: database }),
 });
 
 async function markHistory(
@@ -156,7 +157,7 @@ async function markHistory(
   }: { readonly scratch: string; readonly untilMs: number | undefined; readonly say: Say },
 ): Promise<MarkedSource> {
   const archive = await findArchivedMarket(location);
-  const room = { scratch, onFull: createFullDiskNotifier(scratch) };
+  const room = { scratch: replayDirectory(scratch), onFull: createFullDiskNotifier(scratch) };
   const atUntil =
     untilMs === undefined ? undefined : await countAtTime({ ...room, archive, untilMs, warn: say });
   const mark = async (end: NewestState): Promise<MarkedSource> => {
@@ -164,11 +165,17 @@ async function markHistory(
     for (const [name, other] of lineages) {
       const index = other && name !== location && lineages.get(location)?.givenUpThrough(other);
       const market = index && { position: position(await positionAfterEntry(archive, end, index)) };
-      if (market) givenUp.set(name, await markSales({ store: end.store, market }));
+      if (market) givenUp.set(name, await markSales(scratch, { store: end.store, market }));
     }
     const damagedMs = end.problem === undefined ? undefined : end.atMs;
     const lastIndex = lastArchivedIndex(archive.inventory);
-    return { marks: await markSales(end, damagedMs), untilMs: damagedMs, lastIndex, atUntil, givenUp };
+    return {
+      marks: await markSales(scratch, end, damagedMs),
+      untilMs: damagedMs,
+      lastIndex,
+      atUntil,
+      givenUp,
+    };
   };
   const newest = archive.inventory.copies.at(-1);
   const small = newest && (await replayInMemory(archive, newest));
@@ -183,7 +190,7 @@ async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["at
     const copy = await findStartingCopy(restore);
     return await withScratchStore(restore, async (store) => {
       const { market, atMs } = await replayToRestorePoint(restore, copy, store);
-      const sales = countSales(await markSales({ store, market }));
+      const sales = countSales(await markSales(restore.scratch, { store, market }));
       return { ...sales, atMs, position: market.position, nextOrder: newOrderNumber(market) };
     });
   } catch (error) {
