@@ -111,6 +111,9 @@ test("with --exact, Asterix answers as its documents print", (t) =>
       await tiers.startSystem(["catalog-1", ...replicas]);
       await t.test("orders 11 and 12 match the servers' logs", () => playServerLogs(tiers));
       await t.test("orders 33 and 34 match the client's log", () => playClientLog(tiers));
+      await t.test("a sale may raise the stock above the built-in market's maximum", () =>
+        tiers.assertReplies("frontend-1", trade(35, "FishCo", "sell", 5_000), lookUp("FishCo", 17.99, 5_549)),
+      );
       await t.test("the front-end names the next leader, and then none", () => loseLeaders(tiers));
       await t.test("an invalidation fails while Redis is down", { skip }, async () => {
         await tiers.kill("redis");

@@ -4,11 +4,13 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { present } from "../../../lib/assert.ts";
 import { programFolder } from "../../../lib/module-url.ts";
 import type { Address, SecureAddress, ServiceAddress } from "../../../lib/net/address.ts";
 import { internalHost, PortAllocator, type PortRange } from "../../../lib/net/port-blocks.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { builtinMarkets } from "../../../market/definition/builtin-markets.ts";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import {
   type CourseAddresses,
@@ -342,9 +344,14 @@ export function buildCourseConfigs(
   directory: string,
   settings: Pick<RunSettings, "cache" | "dialect" | "protocol" | "isExact">,
   { tiers, redis }: CourseAddresses,
-  { cluster, market }: OpenedCluster["file"],
+  { cluster, market: stored }: Pick<OpenedCluster["file"], "cluster" | "market">,
 ): readonly CourseConfig[] {
   const { dialect, isExact, protocol = defaultCourseProtocol } = settings;
+  // The original Asterix has no maximum stock. That of `stocks` is Bazaar's own, whereas a market file's is the user's choice.
+  const { maxQuantity: _, ...unlimited } = stored;
+  const isOriginal =
+    isExact && protocol === "asterix" && isDeepStrictEqual(stored, builtinMarkets.get("stocks"));
+  const market = isOriginal ? unlimited : stored;
   const cache = settings.cache ?? courseCacheEntries(protocol, isExact);
   const addressesOf = (role: TierAddress["role"]): readonly ServiceAddress[] =>
     tiers.filter((tier) => tier.role === role).map(({ id, name, host, port }) => ({ id, name, host, port }));
