@@ -22,6 +22,8 @@ import type { UpOutput } from "./up-output.ts";
 /** If the start takes longer than this, `up` lists the processes that are not ready yet. */
 const slowStartMs = 5_000;
 const leaderPolling = { withinMs: 5_000, everyMs: 10 };
+/** The fewest order replicas that still have a majority without their leader. */
+const failoverReplicasMin = 3;
 
 /**
  * Prints a notice if the operator has set no BAZAAR_TOKEN, but one is in force: either that of an earlier start, or a
@@ -160,6 +162,7 @@ async function announceAccess(
 
 /** Prints the address of the console, whose process starts at the first visit. */
 export async function announceConsole(
+  { layout }: RunningSystem,
   directory: string,
   flags: FlagsOf<"up">,
   output: UpOutput,
@@ -171,9 +174,8 @@ export async function announceConsole(
     return output.say("info", "notice", "--print json opens no console; run `bazaar console` for one.");
   try {
     const { openConsole } = await import("./open-console.ts");
-    const invitation = isSample
-      ? "\nOpen this in a browser to buy, kill the leader, and find your order again:\n"
-      : "";
+    const steps = layout.orders.length >= failoverReplicasMin ? "buy, kill the leader," : "buy something,";
+    const invitation = isSample ? `\nOpen this in a browser to ${steps} and find your order again:\n` : "";
     output.announce(
       "console",
       `${invitation}console     ${await openConsole(directory, flags, isSample)}`,

@@ -322,7 +322,7 @@ function announceStart(up: UpContext, system: RunningSystem): void {
   );
   const isSample = updateSampleMarker(flags, system.cluster, isNew) && !hasStatedRights;
   void announceReady(system, flags, output, isSample)
-    .then(() => announceConsole(directory, flags, output, isSample))
+    .then(() => announceConsole(system, directory, flags, output, isSample))
     .then(() =>
       flags["warm-up"] ? warmUpAndReport(system, directory, runSettings, output, isStopping) : undefined,
     );
