@@ -31,6 +31,7 @@ export const headline: readonly HeadlineRow[] = [
   rateRow("alone", "one order at a time", "shop-alone", ours, redis),
   rateRow("standalone-alone", "one at a time, standalone", "shop-alone", standalone, sqlite),
   rateRow("polls", "polls of a queue", "kept-polls", ours, bare),
+  ...(baseVersion ? [rateRow("polls-base", "polls of a queue", "kept-polls", ours, baseVersion)] : []),
   {
     name: "million-items",
     title: "a million items: memory, start",

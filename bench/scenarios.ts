@@ -214,7 +214,11 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
     name: "polling",
     title: "Polls of a sale's queue",
-    systems: [bareServer, shopSystems.onSale],
+    systems: [
+      bareServer,
+      shopSystems.onSale,
+      ...(baseOptions ? [bazaarWithSale("base version", "shop", baseOptions)] : []),
+    ],
     roundsShare: 0.5,
     works: [
       warmUpWorkload(3, measurePollsOrBaselineRequests),

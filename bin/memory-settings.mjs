@@ -1,6 +1,6 @@
 /**
  * Settings that keep a process small, and that are read only when it starts. Children inherit the allocator's settings.
- * To get them itself, a command replaces its own program, which keeps its process id, parent and standard streams.
+ * To get them itself, a command executes itself again with execve(2), which keeps its process id, parent and standard streams.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 
@@ -44,17 +44,18 @@ function mayLoseInheritedFile() {
 }
 
 /**
- * Adds the settings that the user has not made. It does not return if it replaces the program, so call it before anything
+ * Adds the settings that the user has not made. It does not return if it executes the command again, so call it before anything
  * is read or written.
  * @param {boolean} isEntryPoint False if another program has imported the command, and would run twice.
  */
 export function applyMemorySettings(isEntryPoint) {
   const { argv, env, execArgv, execPath } = process;
   for (const [name, value] of Object.entries(allocatorVariables)) env[name] ??= value;
-  // Node's flags are either the user's choice, or those of the call below.
+  // If Node has flags, either the user has set them, or this is already the second execution.
   if (!isEntryPoint || execArgv.length > 0 || !heavySubcommands.includes(argv[2])) return;
-  // Under Node's permission model, the call below may be forbidden.
-  if (process.permission !== undefined || mayLoseInheritedFile()) return;
+  // A preloaded module would run twice, and the permission model may forbid the call.
+  if (/(^|\s)(-r|--require|--import|--permission)\b/.test(env.NODE_OPTIONS ?? "") || mayLoseInheritedFile())
+    return;
   // src/processes/supervisor/children/layout.ts gives the children the same size, and explains it.
   const [, megabytes = "16"] = /.*--max.semi.space.size=(\d+)/.exec(env.NODE_OPTIONS ?? "") ?? [];
   process.execve(execPath, [execPath, `--max-semi-space-size=${megabytes}`, ...argv.slice(1)], env);

@@ -86,8 +86,8 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     entryPoints: [program],
     outdir: directory,
     bundle: true,
-    // Dynamically imported modules become separate chunk files.
-    splitting: true,
+    // Dynamically imported modules become separate chunk files. A thread stays one file, which start-thread.ts preloads.
+    splitting: program in programs,
     format: "esm",
     platform: "node",
     target: "node24",

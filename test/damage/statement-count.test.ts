@@ -17,11 +17,13 @@ test("writes and scrubs prepare no more statements as the history grows", (conte
   const spies = (["prepare", "pragma"] as const).map(
     (name) => context.mock.method(Database.prototype, name).mock,
   );
-  /** Lists the SQL of each statement that the job has prepared more than once. */
+  /** Lists the SQL of each statement that the job has prepared more than once, ignoring its numbers. */
   function repeatedBy(job: () => unknown) {
     for (const spy of spies) spy.resetCalls();
     job();
-    const texts = spies.flatMap(({ calls }) => calls.map((call) => call.arguments[0]));
+    const texts = spies.flatMap(({ calls }) =>
+      calls.map((call) => call.arguments[0].replaceAll(/\d+/g, "0")),
+    );
     return texts.filter((text, i) => texts.indexOf(text) < i).sort();
   }
   function scrubFile() {

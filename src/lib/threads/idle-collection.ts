@@ -1,8 +1,8 @@
 /**
- * Gives a thread's garbage back to the operating system once the thread is idle. V8 collects only while a thread
- * allocates, so after a sale each heap would keep its largest size.
+ * Gives a thread's garbage back to the operating system once the thread is idle. Without its memory reducer
+ * (layout.ts), V8 collects only while a thread allocates, so after a sale each heap would keep its largest size.
  *
- * Only a collection that stops the thread unmaps the free pages, and it takes about 3 ms for each MiB of live objects.
+ * Only a stop-the-world collection unmaps the free pages, and it takes about 3 ms for each MiB of live objects.
  * A long pause would delay an order, or cause an election. So an incremental collection first shows how much is live.
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
@@ -13,13 +13,13 @@ const mebibyte = 2 ** 20;
 
 /** A thread is idle if it has worked for less than this share of one period. */
 const idleUtilizationMax = 0.05;
-/** Each thread draws its period, so that the replicas do not pause together. */
+/** Each thread picks a random period, so that the replicas do not pause together. */
 const periodMs = { min: 15_000, spread: 5_000 } as const;
-/** A heap that has changed by less since the last collection is not worth a pause. One that shrank has kept its free pages. */
+/** A heap that has changed by less since the last collection is not worth a pause. Shrinking counts too, because V8 keeps the freed pages mapped. */
 const changeBytesMin = 8 * mebibyte;
-/** A thread with more live objects is never stopped. */
+/** A thread with more live objects gets no stop-the-world collection. */
 const liveBytesMax = 48 * mebibyte;
-/** V8 collects before a heap has grown fourfold, so a larger one has too many live objects. */
+/** V8 collects before a heap has grown fourfold, so a larger one had too many live objects at its last collection. */
 const usedBytesMax = 4 * liveBytesMax;
 
 /** The memory that the heap and its buffers occupy. */
@@ -42,8 +42,10 @@ async function collectGarbage(): Promise<void> {
   runInNewContext("gc")({ type: "major", execution: "sync", flavor: "last-resort" });
 }
 
-/** Call it once in each thread that runs for long. It does not keep the thread alive. */
-export function collectWhenIdle(everyMs: number = periodMs.min + Math.random() * periodMs.spread): void {
+/** Call it once in each thread that runs for long. It does not keep the thread alive. Returns a function that stops it. */
+export function collectWhenIdle(
+  everyMs: number = periodMs.min + Math.random() * periodMs.spread,
+): () => void {
   let periodStart = performance.eventLoopUtilization();
   let collectedBytes = 0;
   async function endPeriod(): Promise<void> {
@@ -56,4 +58,5 @@ export function collectWhenIdle(everyMs: number = periodMs.min + Math.random() *
     timer.refresh();
   }
   const timer = setTimeout(() => void endPeriod(), everyMs).unref();
+  return () => clearTimeout(timer);
 }

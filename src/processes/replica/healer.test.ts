@@ -210,7 +210,7 @@ test("under drawn loads, routine scrubs avoid sales and each other, and all begi
   }
 });
 
-test("a scrub that a sale has stopped starts over a minute after it, and waits for no dead replica", async () => {
+test("a scrub that a sale has stopped starts over two minutes after it, and waits for no dead replica", async () => {
   const group = new Group(2);
   group.scrubSeconds = 100;
   group.replica(1).row = { up: false };
@@ -218,8 +218,18 @@ test("a scrub that a sale has stopped starts over a minute after it, and waits f
   group.commandsPerSecond = 200;
   await group.run(100);
   group.commandsPerSecond = 199;
-  await group.run(200);
-  assert.deepEqual([group.replica(2).scrubbedAt, group.replica(2).finishedAt], [[60, 260], [360]]);
+  await group.run(300);
+  assert.deepEqual([group.replica(2).scrubbedAt, group.replica(2).finishedAt], [[60, 320], [420]]);
+});
+
+test("a requested scrub does not wait for the end of a routine one", async () => {
+  const group = new Group();
+  group.scrubSeconds = 600;
+  await group.run(100);
+  group.replica(2).row = { scrub: { requestedPosition: 100 } };
+  group.activePosition = 101;
+  await group.run(100);
+  assert.deepEqual(group.replica(1).scrubbedAt, [60, 110]);
 });
 
 test("a sale delays no scrub that confirms a finding, was requested or follows a rebuild", async () => {

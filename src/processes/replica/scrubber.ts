@@ -55,8 +55,10 @@ export class Scrubber {
   #retryAtMs = 0;
   /** The time and position of the previous poll, which give the load. */
   #previous: { readonly atMs: number; readonly position: number };
-  #calmAtMs = 0;
-  /** Whether the running scrub was told to stop because of the load, which is no failure. */
+  #heavyLoadAtMs = Number.NEGATIVE_INFINITY;
+  /** It doubles whenever a scrub is stopped, so that regular bursts do not waste one scrub after another. */
+  #calmMs: number = scrubTimes.calmMs;
+  /** Whether `poll` has told the last scrub to stop, which is no failure. */
   #isYielding = false;
   #overdueAtMs: number;
   #isOverdue = false;
@@ -84,7 +86,7 @@ export class Scrubber {
     };
   }
 
-  /** Whether a routine scrub is due, and does not pause after a failure. */
+  /** Whether a routine scrub is due, and any retry delay has passed. */
   get isDue(): boolean {
     return this.#owner.now() >= Math.max(this.#dueAtMs, this.#retryAtMs);
   }
@@ -101,22 +103,24 @@ export class Scrubber {
     this.#measureLoad(nowMs);
     const isUrgent = this.#isUrgent || this.#isRequested(requestedPosition);
     const lateMs = nowMs - this.#dueAtMs;
-    const yieldsToLoad = !isUrgent && nowMs < this.#calmAtMs && lateMs < scrubTimes.yieldToLoadMsMax;
-    if (yieldsToLoad) {
+    const yieldsToLoad = nowMs < this.#heavyLoadAtMs + this.#calmMs && lateMs < scrubTimes.yieldToLoadMsMax;
+    if (this.#runningChecks > 0) {
+      // A routine scrub also yields to a request, which it may have begun too early to answer.
+      if (this.#isUrgent || !(yieldsToLoad || isUrgent)) return;
       // A paused scrub would keep its copy of the state during the sale. So it ends, and later starts over.
       this.#isYielding = true;
       this.#owner.stopPacedCheck();
-    } else if (this.#runningChecks === 0 && nowMs >= this.#retryAtMs) {
+    } else if (nowMs >= this.#retryAtMs) {
       this.#isUrgent = isUrgent;
-      if (isUrgent || lateMs >= (isOwnTurn ? 0 : scrubTimes.yieldMsMax)) await this.#scrub();
+      const isRoutineReady = !yieldsToLoad && lateMs >= (isOwnTurn ? 0 : scrubTimes.yieldMsMax);
+      if (isUrgent || isRoutineReady) await this.#scrub();
     }
   }
 
   #measureLoad(atMs: number): void {
     const position = this.#owner.position();
     const seconds = Math.max(1, (atMs - this.#previous.atMs) / 1_000);
-    if (position - this.#previous.position >= heavyCommandsPerSecond * seconds)
-      this.#calmAtMs = atMs + scrubTimes.calmMs;
+    if (position - this.#previous.position >= heavyCommandsPerSecond * seconds) this.#heavyLoadAtMs = atMs;
     this.#previous = { atMs, position };
   }
 
@@ -136,7 +140,10 @@ export class Scrubber {
         await this.check(true);
       } while (this.#isUrgent && this.#runningChecks === 0);
     } catch (error) {
-      if (this.#isYielding) return;
+      if (this.#isYielding) {
+        this.#calmMs *= 2;
+        return;
+      }
       this.#failure = error instanceof Error ? error.message : String(error);
       this.#retryAtMs = this.#owner.now() + this.#retryPauseMs;
       this.#retryPauseMs = Math.min(2 * this.#retryPauseMs, scrubTimes.retryMsMax);
@@ -170,6 +177,7 @@ export class Scrubber {
     this.#verdict = { finishedAtMs: Date.now(), position, ...(problem !== undefined && { problem }) };
     this.#overdueAtMs = now() + scrubTimes.overdueMs;
     this.#retryPauseMs = scrubTimes.retryMsMin;
+    this.#calmMs = scrubTimes.calmMs;
     this.#isOverdue = false;
     this.#failure = undefined;
   }

@@ -35,7 +35,7 @@ const startupQueries: readonly string[] = [
 const storePort = present(parentPort, "the thread that started the reader");
 const { file, inBackground = false } = (workerData as ThreadData<ReaderOptions>).data;
 
-collectWhenIdle();
+storePort.once("close", collectWhenIdle());
 try {
   if (inBackground) lowerThreadPriority();
   const database = openForReading(file);

@@ -163,7 +163,7 @@ function createWriters(opened: Database.Database): void {
   stateCopyWriter = copyWriter(opened, indexes);
 }
 
-collectWhenIdle();
+storePort.once("close", collectWhenIdle());
 storePort.on("message", (message: ThreadCall | "close") => {
   if (message !== "close") waitingCalls.push(message);
   if (message === "close" || retryTimer === undefined) executeCalls();
