@@ -33,8 +33,22 @@ test("the explanation of a slow order names the fault and the newly elected lead
     /because order-3 was killed\. Then order-2 was elected/,
   );
   assert.match(explainOrderDelay({ timing: makeOrderTiming(20), events }), /usual way/);
-  assert.match(explainOrderDelay({ timing: makeOrderTiming(900), events: [] }), /busy/);
+  assert.match(explainOrderDelay({ timing: makeOrderTiming(900), events: [] }), /cause is unknown/);
   assert.match(explainOrderDelay({ events }), /client is unknown/);
+});
+
+test("a failover explains a slow order only if the order waited during it", () => {
+  const explain = (killedAt: number, electedAt: number): string =>
+    explainOrderDelay({
+      timing: makeOrderTiming(200),
+      events: [
+        { ...killedEvent, at: killedAt },
+        { ...electedEvent, at: electedAt },
+      ],
+    });
+  assert.match(explain(201, 300), /cause is unknown/);
+  assert.match(explain(-300, -1), /cause is unknown/);
+  assert.match(explain(-300, 150), /^It waited because order-3 was killed/);
 });
 
 test("the console counts a front-end as a lease holder from the grant until the lease ends or the leader restarts", () => {

@@ -37,10 +37,7 @@ export interface OrderTrace {
    * console.
    */
   readonly timing?: TimedOrder;
-  /**
-   * The cluster events that occurred while the client waited for its answer. If that period is unknown, these are the
-   * events shortly before and after the order.
-   */
+  /** The cluster events from shortly before the order until shortly after its answer. */
   readonly events: readonly FormattedEvent[];
 }
 
@@ -78,12 +75,22 @@ const normalOperationEventKinds = new Set([
 /** An order that takes longer than this counts as slow. */
 export const slowOrderMs = 100;
 
+const isElection = ({ kind, tone }: FormattedEvent): boolean => kind === "state-changed" && tone === "good";
+
 /** Why an order was slow, as one sentence. */
 export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
   if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
   if (timing.tookMs < slowOrderMs) return "It took its usual way: nothing delayed it.";
+  const { sentAt, tookMs } = timing;
+  const untilAnswer = events.filter(({ at }) => at <= sentAt + tookMs);
+  const during = untilAnswer.filter(({ at }) => at >= sentAt);
+  // A failure before the order counts only if the election that followed it ended while the order waited.
+  const sinceElection = untilAnswer.slice(
+    untilAnswer.findLastIndex((event) => event.at < sentAt && isElection(event)) + 1,
+  );
   return (
-    describeDelayCause(events) ?? "Nothing failed while it waited. The machine or its disk was probably busy."
+    describeDelayCause(during.some(isElection) ? sinceElection : during) ??
+    "No failure or election was seen while it waited, so the cause is unknown."
   );
 }
 
@@ -91,7 +98,7 @@ export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" 
 export function describeDelayCause(events: readonly FormattedEvent[]): string | undefined {
   const during = events.filter(({ kind }) => !normalOperationEventKinds.has(kind));
   const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
-  const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
+  const elected = during.find((event) => isElection(event) && event.at >= (cause?.at ?? 0));
   if (cause !== undefined && elected !== undefined)
     return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and answered it.`;
   if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
