@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { subcommands } from "../src/cli/arguments/subcommand-table.ts";
+import { systemDiagrams } from "./references/system-diagrams.ts";
 import { generateReferences, referenceFolder } from "./references.ts";
 
-test("the pages in docs/reference match what `npm run references` generates", () => {
-  for (const [name, text] of generateReferences()) {
+test("the pages in docs/reference and the diagrams in docs/course match what `npm run references` generates", () => {
+  for (const [name, text] of [...generateReferences(), ...systemDiagrams()]) {
     const isCurrent = readFileSync(new URL(name, referenceFolder), "utf8") === text;
     assert.ok(
       isCurrent,

@@ -1,13 +1,16 @@
 /**
  * `npm run references`: writes the pages in docs/reference from the routes, errors, subcommands, limits and metrics in src.
+ * It also draws the diagrams in docs/course.
  * The pages are committed, so that readers of the repository have them too. references.test.ts fails if a page is outdated.
  */
+
 import { writeFileSync } from "node:fs";
 import { apiPages } from "./references/api-pages.ts";
 import { commandsPage } from "./references/commands-page.ts";
 import { limitsPage } from "./references/limits-page.ts";
 import { metricsPage } from "./references/metrics-page.ts";
 import { publishedRoutesPage } from "./references/published-routes-page.ts";
+import { systemDiagrams } from "./references/system-diagrams.ts";
 
 export const referenceFolder = new URL("../docs/reference/", import.meta.url);
 
@@ -31,4 +34,5 @@ export function generateReferences(): ReadonlyMap<string, string> {
 }
 
 if (import.meta.main)
-  for (const [name, text] of generateReferences()) writeFileSync(new URL(name, referenceFolder), text);
+  for (const [name, text] of [...generateReferences(), ...systemDiagrams()])
+    writeFileSync(new URL(name, referenceFolder), text);

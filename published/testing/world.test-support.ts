@@ -8,10 +8,10 @@
 
 import { setImmediate } from "node:timers/promises";
 import { assert, present } from "../../src/lib/assert.ts";
+import { type Design, designs } from "../../src/protocol/designs.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
 import { FrontEndAdapter } from "../adapter/front-end-adapter.ts";
 import { servedWire } from "../adapter/routes.ts";
-import { type Design, designs } from "../protocol/designs.ts";
 import {
   type CourseOrder,
   type Handler,

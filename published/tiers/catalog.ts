@@ -6,8 +6,8 @@
 import { present } from "../../src/lib/assert.ts";
 import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
+import type { Design } from "../../src/protocol/designs.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import type { Design } from "../protocol/designs.ts";
 import {
   type CourseItem,
   type Handler,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { designs } from "../protocol/designs.ts";
+import { designs } from "../../src/protocol/designs.ts";
 import { FailedAnswer, type Link } from "../protocol/messages.ts";
 import { Trace } from "../protocol/trace.ts";
 import { LeaderRouter } from "./leader-router.ts";

@@ -83,12 +83,14 @@ export class LeaderRouter implements Router {
   }
 
   async #pingAndAnnounce(): Promise<void> {
-    const log = (text: string): void => this.#dependencies.emit({ kind: "course-election", text });
+    const log = (text: string, leader?: number | null): void =>
+      this.#dependencies.emit({ kind: "course-election", text, ...(leader !== undefined && { leader }) });
     const replicas = [...this.#dependencies.orders].sort(([a], [b]) => b - a);
     for (const [id, link] of replicas) {
       const isUp = (await tryToAsk(link, { kind: "ping" }, pingTimeoutMs)) !== undefined;
       log(
         `election: pings ${link.name}, which ${isUp ? "answers, and is chosen as LEADER" : "does not answer"}`,
+        isUp ? id : undefined,
       );
       if (!isUp) continue;
       const announce = async ([, replica]: readonly [number, Link]): Promise<void> => {
@@ -101,7 +103,7 @@ export class LeaderRouter implements Router {
       return;
     }
     this.leader = undefined;
-    log("election: no order replica answers, so there is no leader");
+    log("election: no order replica answers, so there is no leader", null);
   }
 
   get #leaderLink(): Link | undefined {

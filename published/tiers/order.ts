@@ -8,9 +8,9 @@
 
 import { present } from "../../src/lib/assert.ts";
 import { within } from "../../src/lib/waiting.ts";
+import type { Design } from "../../src/protocol/designs.ts";
 import type { ProcessStatus } from "../../src/protocol/process.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
-import type { Design } from "../protocol/designs.ts";
 import {
   type CourseOrder,
   type Handler,

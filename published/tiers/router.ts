@@ -1,5 +1,5 @@
 /** How a front-end of the published protocols chooses the server for a request. */
-import type { Design } from "../protocol/designs.ts";
+import type { Design } from "../../src/protocol/designs.ts";
 import type { Handler, Link, Reply, Request } from "../protocol/messages.ts";
 import type { Emit, Trace } from "../protocol/trace.ts";
 

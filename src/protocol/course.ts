@@ -2,7 +2,9 @@
  * The process configurations for `bazaar up --protocol` and `tier`, which run the published course systems' own protocols
  * (published/). Those protocols are unsafe, and exist for teaching and for testing the consistency checkers.
  */
+
 import { type Address, formatAddress, type ServiceAddress } from "../lib/net/address.ts";
+import { designs } from "./designs.ts";
 import type { DialectName } from "./dialects.ts";
 
 export const defaultCourseProtocol: DialectName = "asterix";
@@ -14,9 +16,15 @@ export const courseCacheEntries = (protocol: DialectName, isExact: boolean | und
 
 /** The servers of a new market with this protocol. Pygmy has no leader, and needs no majority. */
 export function courseServers(protocol: DialectName | undefined) {
-  const hasLeader = protocol !== "pygmy";
+  const hasLeader = designs[protocol ?? defaultCourseProtocol].replicates === "orders";
   return { hasLeader, orders: hasLeader ? 3 : 2, catalogs: hasLeader ? 1 : 2 };
 }
+
+/** The names of all processes of a published system that has `orders` order servers. */
+export const courseProcessNames = (protocol: DialectName, orders: number): readonly string[] =>
+  Object.entries({ order: orders, catalog: courseServers(protocol).catalogs, frontend: 1 }).flatMap(
+    ([role, length]) => Array.from({ length }, (_, i) => `${role}-${i + 1}`),
+  );
 
 export interface TierAddress extends ServiceAddress {
   readonly role: CourseConfig["role"];

@@ -150,8 +150,8 @@ export const processEvents = {
   warning: bad<{ message: string; isShared?: true }>("processes", ({ message }) => message, "warn"),
   "peer-connected": quiet<{ peer: string }>("links", ({ peer }) => `connected to ${peer}`),
   "peer-lost": notable<{ peer: string }>("links", ({ peer }) => `lost the connection to ${peer}`),
-  /** The processes of the published protocols (published/) word their events themselves. */
-  "course-election": notable<{ text: string }>("election", ({ text }) => text),
+  /** The processes of the published protocols (published/) word their events themselves. `leader` is an election's result. */
+  "course-election": notable<{ text: string; leader?: number | null }>("election", ({ text }) => text),
   "course-heartbeat": notable<{ text: string }>("links", ({ text }) => text),
   "course-resync": good<{ text: string }>("recovery", ({ text }) => text),
 };

@@ -28,7 +28,11 @@ const processExitedEvent: EventKind<ProcessExit> = {
 };
 
 const supervisorEvents = {
-  "process-started": quiet<{ pid: number }>("processes", ({ pid }) => `started with process id ${pid}`),
+  /** `run` identifies this start of the market. The logs of 0.8 and earlier lack it. */
+  "process-started": quiet<{ pid: number; run?: string | undefined }>(
+    "processes",
+    ({ pid }) => `started with process id ${pid}`,
+  ),
   /** The subcommand `kill` has killed the process. */
   "process-killed": bad("processes", "was killed (SIGKILL)"),
   "process-ready": good<{ tookMs: number }>("processes", ({ tookMs }) => `ready after ${tookMs} ms`),

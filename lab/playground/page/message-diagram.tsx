@@ -5,7 +5,8 @@
  */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { columnCentrePercent, StretchedSvg } from "../../../src/ui/console/screens/diagram.tsx";
+import { StretchedSvg } from "../../../src/ui/console/screens/diagram.tsx";
+import { columnCentrePercent } from "../../../src/ui/model/diagram-layout.ts";
 import type { MessageView, ProcessName, SystemView } from "../protocol.ts";
 import { isInFlight, reducedMotion } from "./player.ts";
 import { BuyersNode, ProcessNode } from "./process-node.tsx";

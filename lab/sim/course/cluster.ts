@@ -9,12 +9,12 @@ import {
   startCourseFrontend,
   startCourseOrder,
 } from "../../../published/programs/processes.ts";
-import { designs } from "../../../published/protocol/designs.ts";
 import type { CourseItem, CourseOrder } from "../../../published/protocol/messages.ts";
 import type { OrderReplica } from "../../../published/tiers/order.ts";
 import { createCodecs } from "../../../published/wires/all.ts";
 import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
+import { designs } from "../../../src/protocol/designs.ts";
 import type { DialectName } from "../../../src/protocol/dialects.ts";
 import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
 import type { SimulatedSystem } from "../faults/nemesis.ts";

@@ -2,17 +2,32 @@
  * Watches a running market, and turns its status and events into frames (update messages) for the console's page. While
  * no page is subscribed, it neither watches nor polls, so it puts no load on the market.
  */
+
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { courseProcessNames, defaultCourseProtocol } from "../../protocol/course.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
+import { requestTopic } from "../../protocol/request-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import { countOrders } from "../../storage/sqlite/order-history.ts";
-import type { ConsolePermissions, FormattedEvent, Frame, TimedOrder } from "../../ui/model/frames.ts";
-import type { RecordedEvent, Recording } from "../../ui/model/recording.ts";
+import {
+  type ConsolePermissions,
+  type FormattedEvent,
+  type Frame,
+  lastEvents,
+  type TimedOrder,
+} from "../../ui/model/frames.ts";
+import {
+  applyEvent,
+  emptyReplayState,
+  type RecordedEvent,
+  type Recording,
+} from "../../ui/model/recording.ts";
 import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
 import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
+import { readClusterFile } from "../supervisor/data-directory/data-directory.ts";
 import { CommitTimes } from "./commit-times.ts";
-import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
+import { OrderLatencyMeter, OrderRateMeter, publishedOrderRate } from "./samples.ts";
 
 /**
  * Formats events for display. Call `take` regularly, because frequent events are held back and returned later as a
@@ -52,7 +67,7 @@ const recordedEventsMax = 10_000;
 /** The maximum number of points in a recording's chart. Points are at least a second apart. */
 const chartPointsMax = 600;
 const chartStepMsMin = 1_000;
-/** How many past frames are retained for new subscribers. */
+/** How many past samples, and events or frames of orders, are retained for new subscribers. */
 const retainedSamplesMax = 600;
 const retainedEventsMax = 1_000;
 
@@ -62,12 +77,20 @@ function evenlySpacedTimes(from: number, to: number): readonly number[] {
   return Array.from({ length: Math.ceil((to - from) / stepMs) + 1 }, (_, i) => from + i * stepMs);
 }
 
+/** Reads which system a data directory runs. Returns nothing if its cluster file is unreadable. */
+function readSystem(directory: string): Pick<Recording, "engine" | "protocol" | "names"> {
+  const parsed = readClusterFile(directory);
+  if (parsed?.kind !== "valid") return {};
+  const { engine, protocol = defaultCourseProtocol, orders } = parsed.file;
+  return engine === "course" ? { engine, protocol, names: courseProcessNames(protocol, orders) } : { engine };
+}
+
 export class LiveMarket {
   readonly commits = new CommitTimes();
   readonly #options: LiveMarketOptions;
   readonly #listeners = new Set<Listener>();
   readonly #observers = new Set<Listener>();
-  /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. */
+  /** The latest frame of each kind, for the kinds where a new frame supersedes the previous one. Events accumulate in one frame. */
   readonly #latestFrameByKind = new Map<Frame["kind"], Frame>();
   #retainedFrames: Frame[] = [];
   /** Aborting this stops watching the market. It is `undefined` while the market is not being watched. */
@@ -119,15 +142,17 @@ export class LiveMarket {
   /** Builds a recording of the market's history from the logs of all processes and a replica's database. */
   buildRecording(): Recording {
     const { directory, first } = this.#options;
-    const events = readLoggedEvents(join(directory, "logs")).slice(-recordedEventsMax);
-    const shown = events.flatMap((event): readonly RecordedEvent[] => {
+    const events = readLoggedEvents(join(directory, "logs"));
+    const start = events.slice(0, -recordedEventsMax).reduce(applyEvent, emptyReplayState);
+    const shown = events.slice(-recordedEventsMax).flatMap((event): readonly RecordedEvent[] => {
       const [description] = this.describeEvents([event]);
       return description === undefined ? [] : [{ ...description, event: event.event }];
     });
     const times = shown.map(({ at }) => at);
     const regular = evenlySpacedTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
     const [counts = [], orders = []] = countOrders(directory, [times, regular]) ?? [];
-    return { market: first.market, resource: first.resource, events: shown, counts, orders };
+    const { market, resource } = first;
+    return { market, resource, ...readSystem(directory), start, events: shown, counts, orders };
   }
 
   /** Calls `observer` with every new frame. An observer is passive: frames are produced only while there is a subscriber. */
@@ -141,7 +166,11 @@ export class LiveMarket {
   }
 
   publish(frame: Frame): void {
-    if (frame.kind === "events" || frame.kind === "sample" || frame.kind === "orders") {
+    if (frame.kind === "events") {
+      const before = this.#latestFrameByKind.get("events");
+      const events = [...(before?.kind === "events" ? before.events : []), ...frame.events];
+      this.#latestFrameByKind.set("events", { ...frame, events: lastEvents(events, retainedEventsMax) });
+    } else if (frame.kind === "sample" || frame.kind === "orders") {
       const others = this.#retainedFrames.filter(({ kind }) => kind === frame.kind).length;
       const max = frame.kind === "sample" ? retainedSamplesMax : retainedEventsMax;
       const oldest = others < max ? -1 : this.#retainedFrames.findIndex(({ kind }) => kind === frame.kind);
@@ -155,9 +184,9 @@ export class LiveMarket {
   }
 
   #publishPastEvents(): void {
-    const known = this.#retainedFrames.findLast((frame) => frame.kind === "events")?.at ?? 0;
+    const known = this.#latestFrameByKind.get("events")?.at ?? 0;
     const logged = readLoggedEvents(join(this.#options.directory, "logs"));
-    const events = this.describeEvents(logged.filter(({ at }) => at > known)).slice(-pastEventsMax);
+    const events = lastEvents(this.describeEvents(logged.filter(({ at }) => at > known)), pastEventsMax);
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
@@ -232,7 +261,8 @@ export class LiveMarket {
           }
           reader.add(reply.event, performance.now());
         },
-        { stop },
+        // A published protocol logs every request, so its past events include requests too.
+        { stop, level: cluster.engine === "course" ? "requests" : "events" },
       );
     } catch {
       // The supervisor is not running, or has just stopped. `#watchAndReconnect` tries again later.
@@ -245,7 +275,7 @@ export class LiveMarket {
     if (events.length === 0) return;
     this.publish({ kind: "events", at: events.at(-1)?.at ?? Date.now(), events });
     // After a notable event, fetch the cluster status at once instead of waiting for the next poll.
-    if (events.some(({ tone }) => tone !== "quiet")) void pollStatus();
+    if (events.some(({ tone, topic }) => tone !== "quiet" && topic !== requestTopic)) void pollStatus();
   }
 
   /**
@@ -255,6 +285,7 @@ export class LiveMarket {
   #createStatusPoller(flow: OrderRateMeter): () => Promise<void> {
     const latency = new OrderLatencyMeter();
     let sampledAt = 0;
+    let sampled: ClusterStatus | undefined;
     let samples = 0;
     let latencies: ReturnType<OrderLatencyMeter["take"]> = { p50Ms: null, p99Ms: null };
     let isPolling = false;
@@ -270,7 +301,17 @@ export class LiveMarket {
         );
         for (const { orders } of replicas) if (orders !== undefined) flow.recordTotal(orders, at);
         if (at - sampledAt < pollStatusEveryMs * 0.9) return;
-        sampledAt = at;
+        const [before, elapsedMs] = [sampled, at - sampledAt];
+        [sampled, sampledAt] = [cluster, at];
+        // A published front-end has no metrics, and would log each request for them.
+        if (cluster.engine === "course") {
+          const ordersPerSecond = publishedOrderRate(before, cluster, elapsedMs);
+          return this.publish({
+            kind: "sample",
+            at,
+            sample: { at, ordersPerSecond, gapMs: null, ...latencies },
+          });
+        }
         if (samples++ % samplesPerMetricsFetch === 0) {
           latencies = latency.take(await this.#options.metrics().catch(() => undefined));
         }

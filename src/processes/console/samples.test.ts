@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OrderLatencyMeter, OrderRateMeter } from "./samples.ts";
+import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
+import { OrderLatencyMeter, OrderRateMeter, publishedOrderRate } from "./samples.ts";
 
 test("the order rate is computed from the order totals that replicas report, and is null when no replica reports", () => {
   const flow = new OrderRateMeter();
@@ -58,4 +59,13 @@ test("the console's latencies include holds and confirmations, but not batches",
     ].join("\n");
   latency.take(page(0));
   assert.deepEqual(latency.take(page(50)), { p50Ms: 1, p99Ms: 9.82 });
+});
+
+test("a published protocol's order rate is its leader's, or without a leader the sum of all servers", () => {
+  const before = makeClusterStatus({ "order-1": { orders: 50 }, "order-3": { orders: 10 } });
+  const rows = { "order-1": { orders: 52 }, "order-2": { up: false }, "order-3": { orders: 18 } };
+  assert.equal(publishedOrderRate(before, makeClusterStatus(rows), 2_000), 4);
+  assert.equal(publishedOrderRate(before, makeClusterStatus(rows, { isLeaderless: true }), 2_000), 5);
+  const restarted = makeClusterStatus({ "order-3": { pid: 99, orders: 52 } });
+  assert.equal(publishedOrderRate(before, restarted, 2_000), null);
 });

@@ -5,6 +5,7 @@
  * The order rate and the gaps between orders come from the replicas' commit reports. Latencies come from the
  * front-ends' histograms. A value that could not be measured is `null`, never zero.
  */
+import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import type { Sample } from "../../ui/model/frames.ts";
 
 /**
@@ -50,6 +51,25 @@ export class OrderRateMeter {
     this.#decayingPeakRate = Math.max(rate, this.#decayingPeakRate * 0.8);
     return { at, ordersPerSecond: rate, gapMs: isSteady && gapMs > 0 ? gapMs : null };
   }
+}
+
+/**
+ * The order rate of a published protocol between two statuses. Its servers report no commits, and their logs may differ,
+ * so each one's growth is measured separately.
+ */
+export function publishedOrderRate(
+  before: ClusterStatus | undefined,
+  now: ClusterStatus,
+  elapsedMs: number,
+): number | null {
+  const count = (row: ProcessRow | undefined): number =>
+    (row?.up && !row.silent ? row.orders : undefined) ?? Number.NaN;
+  const growth = now.processes
+    .filter(({ name, role, up }) => (now.isLeaderless ? role === "order" && up : name === now.leader))
+    .map((row) => count(row) - count(before?.processes.find(({ pid }) => pid === row.pid)));
+  const isUnseen =
+    growth.length === 0 || (now.isLeaderless && now.externalTiers?.some(({ role }) => role === "order"));
+  return isUnseen || growth.some(Number.isNaN) ? null : (growth.reduce((a, b) => a + b) * 1_000) / elapsedMs;
 }
 
 /**

@@ -2,7 +2,9 @@
  * The console's page is driven by a sequence of JSON updates, called frames. They come from a running market or from a
  * recording. The page cannot tell the difference, so any source of frames can reuse its screens.
  */
+
 import type { ClusterStatus } from "../../protocol/process.ts";
+import { requestTopic } from "../../protocol/request-events.ts";
 
 /** A timeline event, formatted as `bazaar watch` prints it. */
 export interface FormattedEvent {
@@ -14,6 +16,15 @@ export interface FormattedEvent {
   readonly topic: string;
   readonly tone: "good" | "bad" | "notable" | "quiet";
   readonly text: string;
+}
+
+/** Keeps the last `max` steps of requests and the last `max` other events, so that requests displace no failure. */
+export function lastEvents(events: readonly FormattedEvent[], max: number): readonly FormattedEvent[] {
+  let [steps, others] = [0, 0];
+  return events
+    .toReversed()
+    .filter(({ topic }) => (topic === requestTopic ? ++steps : ++others) <= max)
+    .reverse();
 }
 
 /** The measurements of one sampling period. A value is `null` if unknown, for example because no process answered. */

@@ -2,12 +2,14 @@
 
 import type { LinkCut } from "../../lib/net/link-faults.ts";
 import { describeExternalTier } from "../../protocol/course.ts";
+import { type Design, designs } from "../../protocol/designs.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import { lostLogRefusal, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { accessStatus } from "./access-status.ts";
 import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";
 import { quorumStatusOf, usesEmbeddedLog } from "./majority.ts";
+import type { ObservedCluster } from "./observed-cluster.ts";
 import { scrubNotes } from "./scrub-status.ts";
 
 export const problemTopics = [
@@ -97,7 +99,8 @@ export const fullDiskEffect = (cluster: ClusterStatus): string =>
     ? "accepts no new entries until there is free space"
     : "keeps a limited number of new entries in memory until there is free space";
 
-function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
+/** Reports that too few order replicas work, or that none leads. */
+export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
   const { spare, connected, replicas, needed } = quorumStatusOf(cluster);
   const remedy = {
     advice: stalledRecoveryAdvice(cluster) ?? cluster.obstacle ?? "Fix the problems listed below.",
@@ -289,10 +292,19 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
   }));
 }
 
+/** States a published design's rule for a server that does not answer. */
+function publishedOutageRule(role: ProcessRow["role"], { replicates, heartbeatMs }: Design): string {
+  if (role === "frontend") return "It is the only front-end.";
+  if (replicates === "catalogs")
+    return "Requests that reach it fail. After a missed heartbeat, the front-end skips it.";
+  if (role === "catalog") return "Only cached items can be looked up.";
+  return `A leader skips a silent follower. The front-end replaces a silent leader after a failed ${heartbeatMs ? "heartbeat" : "request"}.`;
+}
+
 /** Describes how the market is affected while this process is down or paused. */
-function describeOutageEffect({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
-  if (cluster.engine === "course")
-    return "What follows depends on the protocol: see docs/course/published-protocol.md.";
+function describeOutageEffect({ role, name, life }: ProcessRow, cluster: ObservedCluster): string {
+  if (cluster.protocol !== undefined) return publishedOutageRule(role, designs[cluster.protocol]);
+  if (cluster.isPartial || cluster.engine === "course") return "Its effect on clients is unknown.";
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
     case "order": {
@@ -410,9 +422,10 @@ function replicaProblem(row: ProcessRow, leaderPosition: number, cluster: Cluste
   }
   if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLagCommandsMax) {
     problems.push({
-      severity: "notice",
       title: `${name} is far behind the leader`,
-      meaning: "It is catching up. Orders do not wait for it.",
+      ...(cluster.engine === "course"
+        ? { severity: "warning", meaning: "It copies missed orders only when it starts." }
+        : { severity: "notice", meaning: "It is catching up. Orders do not wait for it." }),
     });
   }
   return problems;
@@ -464,12 +477,16 @@ const severityRank = { critical: 0, warning: 1, notice: 2 } as const;
 export const bySeverity = (a: Problem, b: Problem): number =>
   severityRank[a.severity] - severityRank[b.severity];
 
-export function findProblems(cluster: ClusterStatus): readonly Problem[] {
+/** `ofOrders` are the problems that say whether orders continue. */
+export function findProblems(
+  cluster: ObservedCluster,
+  ofOrders: readonly Problem[] = majorityProblem(cluster),
+): readonly Problem[] {
   const { processes, leader } = cluster;
   const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
   const found = [
     ...engineAndClockProblems(cluster),
-    ...majorityProblem(cluster),
+    ...ofOrders,
     ...courseProtocolProblem(cluster),
     ...accessProblems(cluster),
     ...pausedFeatureProblems(cluster),

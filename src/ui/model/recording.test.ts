@@ -73,3 +73,30 @@ test("a recorded kill and the process exit that it causes count as one failure, 
   ];
   assert.deepEqual(failureEventIndexes(events), [1, 3, 4, 6, 8]);
 });
+
+const replay = (
+  events: readonly RecordedEvent[],
+  system: Partial<Recording> = {},
+): ReturnType<typeof clusterAfterEvents> =>
+  clusterAfterEvents({ market: "", resource: "", events, counts: [], orders: [], ...system }, events.length);
+
+test("a recording of 0.8 shows what it lacks as unknown", () => {
+  const events = [makeRecordedEvent("frontend-1", { kind: "process-ready", tookMs: 1 })];
+  assert.equal(replay(events).isPartial, true, "the system");
+  assert.equal(replay(events, { engine: "course", protocol: "flask" }).isPartial, true, "the leader");
+  assert.equal(replay(events, { engine: "course", protocol: "pygmy" }).isPartial, false);
+  const { processes, unknown } = replay([makeRecordedEvent("order-1", { kind: "disk-freed" })]);
+  assert.deepEqual([processes, unknown], [[], [{ name: "order-1", role: "order", id: 1 }]]);
+});
+
+test("a replay forgets removed replicas, and the processes and cuts of the market's earlier starts", () => {
+  const { processes, links } = replay([
+    makeRecordedEvent("frontend-2", { kind: "process-started", pid: 1 }),
+    makeRecordedEvent("frontend-2", { kind: "link-cut", peer: "order-1", oneWay: false }),
+    makeRecordedEvent("order-1", { kind: "process-started", pid: 2, run: "b" }),
+    makeRecordedEvent("order-2", { kind: "process-started", pid: 3, run: "b" }),
+    makeRecordedEvent("order-1", { kind: "members-changed", members: [{ id: 1, role: "voter" }] }),
+    makeRecordedEvent("order-2", { kind: "process-killed" }),
+  ]);
+  assert.deepEqual([processes.map(({ name }) => name), links], [["order-1"], undefined]);
+});

@@ -5,16 +5,36 @@
  */
 
 import type { LinkRules } from "../../lib/net/link-faults.ts";
+import { courseServers } from "../../protocol/course.ts";
+import { leaderName, withMemberships } from "../../protocol/leader.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
+import type { GroupMember } from "../../protocol/process-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { OrderCount } from "../../storage/sqlite/order-history.ts";
 import type { FormattedEvent, Sample } from "./frames.ts";
+import type { ObservedCluster, ProcessIdentity } from "./observed-cluster.ts";
 
 export interface RecordedEvent extends FormattedEvent {
   readonly event: TimelineEvent["event"];
 }
 
-export interface Recording {
+/** What a sequence of events shows of a market since its last start. */
+export interface ReplayState {
+  readonly run?: string | undefined;
+  /** By process name. A row is `null` until an event shows whether the process runs. */
+  readonly rows: Readonly<Record<string, ProcessRow | null>>;
+  readonly links: LinkRules;
+  readonly members?: readonly GroupMember[];
+}
+
+export const emptyReplayState: ReplayState = { rows: {}, links: { cuts: [], slows: [] } };
+
+/** Recordings of 0.8 and earlier have none of the optional fields. */
+export interface Recording extends Partial<Pick<ClusterStatus, "engine" | "protocol">> {
+  /** The processes of a published system, including those that log nothing because the user runs them. */
+  readonly names?: readonly string[];
+  /** The state that the events before `events` left. */
+  readonly start?: ReplayState;
   readonly market: string;
   readonly resource: string;
   /** The events, sorted by time. */
@@ -60,23 +80,33 @@ export function orderRates({ orders }: Pick<Recording, "orders">): readonly Samp
 
 const processRoles = ["order", "catalog", "frontend"] as const;
 
-function initialProcessRow(name: string): ProcessRow {
+export function processIdentity(name: string): ProcessIdentity {
   const [role, id] = name.split("-");
-  return {
-    name,
-    role: processRoles.find((each) => each === role) ?? "order",
-    id: Number(id),
-    ...{ pid: null, address: "", port: 0, up: false, life: "down", restarts: 0 },
-  };
+  return { name, role: processRoles.find((each) => each === role) ?? "order", id: Number(id) };
 }
 
+const initialProcessRow = (name: string): ProcessRow => ({
+  ...processIdentity(name),
+  ...{ pid: null, address: "", port: 0, up: false, life: "down", restarts: 0 },
+});
+
+/** The `leader` of a row whose process has reported that no replica leads. */
+const noLeader = 0;
+
 /** Applies one of a process's events to its status row. */
-function applyEventToRow(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
+function applyEventToRow(known: ProcessRow | null, { process, event }: TimelineEvent): ProcessRow | null {
+  const row = known ?? initialProcessRow(process);
   switch (event.kind) {
     case "process-started":
       return { ...initialProcessRow(row.name), pid: event.pid, life: "starting", restarts: row.restarts };
     case "process-ready":
       return { ...row, up: true, life: "ready" };
+    // Requests displace a process's start from its log file, but show that it serves.
+    case "request-answered":
+    case "course-step":
+      return known ?? { ...row, up: true, life: "ready" };
+    case "course-election":
+      return event.leader === undefined ? known : known && { ...row, leader: event.leader ?? noLeader };
     case "process-killed":
     case "process-exited": {
       const restarts = row.restarts + (event.kind === "process-exited" && !event.wanted ? 1 : 0);
@@ -90,18 +120,18 @@ function applyEventToRow(row: ProcessRow, event: TimelineEvent["event"]): Proces
       return { ...row, up: true, life: "ready" };
     case "state-changed": {
       const state = event.state === "pre-candidate" ? "candidate" : event.state;
-      return { ...row, state, term: event.term };
+      return known && { ...row, state, term: event.term, leader: event.leader ?? noLeader };
     }
     case "disk-full":
-      return { ...row, diskFull: true };
+      return known && { ...row, diskFull: true };
     case "disk-freed":
-      return { ...row, diskFull: false };
+      return known && { ...row, diskFull: false };
     default:
-      return row;
+      return known;
   }
 }
 
-function applyEventToLinks(links: LinkRules, { process, event }: RecordedEvent): LinkRules {
+function applyEventToLinks(links: LinkRules, { process, event }: TimelineEvent): LinkRules {
   switch (event.kind) {
     case "link-cut": {
       const cuts = [{ from: process, to: event.peer }];
@@ -124,25 +154,46 @@ function applyEventToLinks(links: LinkRules, { process, event }: RecordedEvent):
   }
 }
 
-/** Reconstructs the cluster's status after the first `count` events of a recording. */
-export function clusterAfterEvents({ market, resource, events }: Recording, count: number): ClusterStatus {
-  const rows = new Map<string, ProcessRow>();
-  let links: LinkRules = { cuts: [], slows: [] };
-  for (const recorded of events.slice(0, count)) {
-    const { process, event } = recorded;
-    rows.set(process, applyEventToRow(rows.get(process) ?? initialProcessRow(process), event));
-    links = applyEventToLinks(links, recorded);
-  }
-  const processes = [...rows.values()].toSorted((a, b) => {
-    return processRoles.indexOf(a.role) - processRoles.indexOf(b.role) || a.id - b.id;
-  });
-  const [leader] = processes
-    .filter(({ life, state }) => life === "ready" && state === "leader")
-    .toSorted((a, b) => (b.term ?? 0) - (a.term ?? 0));
+export function applyEvent(before: ReplayState, logged: TimelineEvent): ReplayState {
+  const { process, event } = logged;
+  // A new start of the market heals all links, and may have other processes.
+  const run = event.kind === "process-started" ? (event.run ?? "unnamed") : before.run;
+  const state = before.run === undefined || run === before.run ? before : emptyReplayState;
   return {
-    ...{ market, resource, engine: "embedded", leader: leader?.name ?? null },
+    ...state,
+    run,
+    ...(event.kind === "members-changed" && { members: event.members }),
+    rows: { ...state.rows, [process]: applyEventToRow(state.rows[process] ?? null, logged) },
+    links: applyEventToLinks(state.links, logged),
+  };
+}
+
+/** Reconstructs the cluster's status after the first `count` events of a recording. */
+export function clusterAfterEvents(recording: Recording, count: number): ObservedCluster {
+  const { market, resource, engine = "unknown", protocol, names = [], start = emptyReplayState } = recording;
+  const { rows, links, members } = recording.events.slice(0, count).reduce(applyEvent, start);
+  const all = [...new Set([...names, ...Object.keys(rows)])]
+    .map(processIdentity)
+    .sort((a, b) => processRoles.indexOf(a.role) - processRoles.indexOf(b.role) || a.id - b.id);
+  const unknown = all.filter(({ name }) => !rows[name]);
+  const processes = withMemberships(
+    all.flatMap(({ name }) => rows[name] ?? []),
+    members && { members },
+  ).filter(({ membership, life }) => membership !== "none" || life !== "down");
+  const { hasLeader } = courseServers(protocol);
+  const lacksLeader = ({ role, up, pid, leader }: ProcessRow): boolean =>
+    up &&
+    leader === undefined &&
+    (protocol ? hasLeader && role === "frontend" : role === "order" && pid === null);
+  // With etcd or PostgreSQL, other hosts may have processes too, and keep their own logs.
+  const isComplete = ["embedded", "course"].includes(engine) && !processes.some(lacksLeader);
+  return {
+    ...{ market, resource, engine, processes, unknown },
+    ...(protocol && { protocol }),
+    ...(!hasLeader && { isLeaderless: true }),
+    isPartial: unknown.length > 0 || !isComplete,
+    leader: leaderName(engine, processes, unknown),
     term: Math.max(0, ...processes.map(({ term = 0 }) => term)),
     ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
-    processes,
   };
 }

@@ -10,6 +10,7 @@ import type {
   StaticMarketInfo,
   TimedOrder,
 } from "./frames.ts";
+import { lastEvents } from "./frames.ts";
 
 export interface ViewState extends StaticMarketInfo {
   /** `undefined` until the server has sent the first cluster status. */
@@ -67,7 +68,7 @@ export function applyFrame(state: ViewState, frame: Frame): ViewState {
         at: frame.at,
       };
     case "events":
-      return { ...state, events: [...state.events, ...frame.events].slice(-eventsMax), at: frame.at };
+      return { ...state, events: lastEvents([...state.events, ...frame.events], eventsMax), at: frame.at };
     case "sample":
       return { ...state, samples: [...state.samples, frame.sample].slice(-samplesMax), at: frame.at };
     case "promises":

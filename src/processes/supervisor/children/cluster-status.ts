@@ -1,5 +1,7 @@
 /** Builds the cluster status from the supervisor's own records and the latest status that each process has reported. */
+
 import type { LinkRules } from "../../../lib/net/link-faults.ts";
+import { electedLeader, leaderName, withMemberships } from "../../../protocol/leader.ts";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 
@@ -37,17 +39,7 @@ export function clusterStatus(
       ...((life === "ready" || life === "paused") && process.lastStatus),
     };
   });
-  // A former leader may not know yet that it was replaced. If several ready replicas report being the leader, choose
-  // the one with the highest term.
-  const [leader] = rows
-    .filter(({ up, state }) => up && state === "leader")
-    .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
   const { protocol, externalTiers = [] } = market;
-  // In a published protocol, an external leader reports nothing, and a restarted one does not know that it still leads.
-  // The front-end, which is the last row, knows it best, and otherwise a follower.
-  const followed = rows.findLast((row) => row.up && row.leader !== undefined)?.leader;
-  const choosable = market.engine === "course" ? [...externalTiers, ...rows.filter(({ up }) => up)] : [];
-  const chosen = choosable.find(({ role, id }) => role === "order" && id === followed);
   return {
     market: market.name,
     resource: market.resource,
@@ -55,21 +47,9 @@ export function clusterStatus(
     ...(market.isLeaderless === true && { isLeaderless: true }),
     ...(protocol && { protocol }),
     ...(externalTiers.length > 0 && { externalTiers }),
-    leader: (chosen ?? leader)?.name ?? null,
+    leader: leaderName(market.engine, rows, externalTiers),
     term: Math.max(0, ...rows.map(({ term = 0 }) => term)),
     ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
-    processes: withMemberships(rows, leader),
+    processes: withMemberships(rows, electedLeader(rows)),
   };
-}
-
-/** Adds to each order replica's status row its membership in the Raft group, if the leader has reported the members. */
-export function withMemberships(
-  rows: readonly ProcessRow[],
-  leader: ProcessRow | undefined,
-): readonly ProcessRow[] {
-  const members = leader?.members;
-  return rows.map((row) => {
-    const membership = members?.find(({ id }) => id === row.id)?.role ?? "none";
-    return row.role === "order" && members ? { ...row, membership } : row;
-  });
 }

@@ -225,7 +225,7 @@ function planProcess(
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
-  const plan = { ...service, role, command: [...program, ...kind, ...identity], log };
+  const plan = { ...service, role, run, command: [...program, ...kind, ...identity], log };
   return startInline === undefined ? plan : { ...plan, inline: () => startInline(plan, directory) };
 }
 

@@ -1,7 +1,7 @@
 /** Merges the statuses of all hosts of a market into one. */
 
+import { withMemberships } from "../../../protocol/leader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
-import { withMemberships } from "./cluster-status.ts";
 
 export interface HostStatus {
   readonly host: string;

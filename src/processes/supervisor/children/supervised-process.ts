@@ -38,6 +38,8 @@ export interface ProcessPlan {
   readonly id: number;
   readonly host: string;
   readonly port: number;
+  /** The random id of this start of the market. */
+  readonly run?: string;
   /** The program and all its arguments. */
   readonly command: readonly string[];
   readonly log: ProcessLog;
@@ -239,7 +241,7 @@ export class SupervisedProcess {
       this.plan.log.logOutput(Buffer.from(`${error.message}\n`));
       if (child.pid === undefined) this.#onExit(child, null, null);
     });
-    if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid });
+    if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid, run: this.plan.run });
     this.#owner.changed();
     for (const setting of configMessageKinds.flatMap((kind) => this.#configMessages.get(kind) ?? []))
       this.#send(setting);

@@ -1,7 +1,7 @@
 /** The console's root component: the Sell, Cluster and Learn areas, and a one-line summary of the market's health. */
 import type { FunctionComponent, JSX } from "preact";
 import { accessStatus } from "../../model/access-status.ts";
-import { findProblems } from "../../model/problems.ts";
+import { judgeCluster } from "../../model/judge-cluster.ts";
 import type { ViewState } from "../../model/view-state.ts";
 import type { Api, MarketApi, OfficeNavigation, Scope } from "../../office/office.ts";
 import { WhenLoaded } from "../../office/pieces.tsx";
@@ -60,10 +60,9 @@ function healthSummary(
   if (ended) return ["bad", "The market has stopped"];
   if (connection === "lost") return ["bad", "Connecting …"];
   if (cluster === undefined) return ["odd", "Connecting …"];
-  const problems = findProblems(cluster);
+  const { outage, problems } = judgeCluster(cluster);
   if (problems.length === 0) return ["good", "All is well"];
-  const isCritical = problems.some(({ severity }) => severity === "critical");
-  return isCritical ? ["bad", "Orders wait"] : ["odd", `${plural(problems.length, "thing")} to look at`];
+  return outage !== undefined ? ["bad", outage] : ["odd", `${plural(problems.length, "thing")} to look at`];
 }
 
 /** Builds a link to a console path, keeping the access token in the URL fragment. */
@@ -134,11 +133,16 @@ function TokenRefused(): JSX.Element {
 export function App(props: AppProps): JSX.Element {
   const { state, actions, path, connection } = props;
   if (connection === "refused") return <TokenRefused />;
-  const place = pathInSellArea(path);
+  // The published protocols have no back office, no holds, and no log to search.
+  const isCourse = state.cluster?.engine === "course";
+  const isOffered = ({ path: to }: Screen): boolean =>
+    !isCourse || !["/orders", "/lessons", "/shop"].includes(to);
+  const place = isCourse ? undefined : pathInSellArea(path);
   const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
   const learning = state.rights.isSample ? [tryScreen, ...learnScreens] : learnScreens;
   const screen =
-    [...clusterScreens, ...learning].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
+    [...clusterScreens, ...learning].filter(isOffered).find((each) => each.path === `/${first}`) ??
+    clusterScreens[0];
   const current = place === undefined ? screen : officeScreenAt(place, consoleScopes(state)).screen;
   const [tone, summary] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
@@ -156,10 +160,6 @@ export function App(props: AppProps): JSX.Element {
   });
   // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
   const isForLearning = state.rights.lab || kinds.includes("open");
-  // The published protocols have no back office, no holds, and no log to search.
-  const isCourse = state.cluster?.engine === "course";
-  const isOffered = ({ path: to }: Screen): boolean =>
-    !isCourse || !["/orders", "/lessons", "/shop"].includes(to);
   const areas = [
     ...(isCourse ? [] : [area("Sell", allowedOfficeScreens(consoleScopes(state)), sellPath)]),
     area("Cluster", clusterScreens.filter(isOffered)),

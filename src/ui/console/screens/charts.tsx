@@ -63,6 +63,8 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
   const near = marks.filter(
     ({ at }) => pointed !== undefined && Math.abs(at - pointed) < seconds * 1_000 * markLabelDistance,
   );
+  // The published protocols report neither latencies nor the times of their orders.
+  const hasTimes = state.cluster?.engine !== "course";
   const common = { samples, marks, window, pointed };
   return (
     <Section
@@ -92,21 +94,25 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
           lines={[{ name: "", value: (sample) => sample.ordersPerSecond }]}
           write={formatRate}
         />
-        <Chart
-          {...common}
-          title="Clients wait"
-          lines={[
-            { name: "half of them up to", value: (sample) => sample.p50Ms },
-            { name: "99 % up to", value: (sample) => sample.p99Ms },
-          ]}
-          write={formatDuration}
-        />
-        <Chart
-          {...common}
-          title="Longest time without a new order"
-          lines={[{ name: "", value: (sample) => sample.gapMs }]}
-          write={formatDuration}
-        />
+        {hasTimes && (
+          <>
+            <Chart
+              {...common}
+              title="Clients wait"
+              lines={[
+                { name: "half of them up to", value: (sample) => sample.p50Ms },
+                { name: "99 % up to", value: (sample) => sample.p99Ms },
+              ]}
+              write={formatDuration}
+            />
+            <Chart
+              {...common}
+              title="Longest time without a new order"
+              lines={[{ name: "", value: (sample) => sample.gapMs }]}
+              write={formatDuration}
+            />
+          </>
+        )}
         <div class="axis">
           <span>{formatTimeOfDay(window.from, false)}</span>
           <output>
@@ -118,12 +124,14 @@ export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
         </div>
       </div>
       <p class="muted legend">
-        {(["fault", "leader", "end"] as const satisfies readonly ChartMark["kind"][]).map((kind) => (
-          <span key={kind} class={`key mark-${kind}`}>
-            {markLegendLabels[kind]}
-          </span>
-        ))}
-        Gaps are known only while orders arrive steadily.
+        {(["fault", "leader", "end"] as const satisfies readonly ChartMark["kind"][])
+          .filter((kind) => kind !== "leader" || !state.cluster?.isLeaderless)
+          .map((kind) => (
+            <span key={kind} class={`key mark-${kind}`}>
+              {markLegendLabels[kind]}
+            </span>
+          ))}
+        {hasTimes && "Gaps are known only while orders arrive steadily."}
       </p>
     </Section>
   );

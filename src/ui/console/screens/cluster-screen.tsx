@@ -1,8 +1,10 @@
 /** The cluster screen: current problems with advice, then the cluster as a diagram and as a table. */
 import type { JSX } from "preact";
-import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
+import type { ProcessRow } from "../../../protocol/process.ts";
+import { judgeCluster } from "../../model/judge-cluster.ts";
 import { quorumStatusOf } from "../../model/majority.ts";
-import { findProblems, type Problem } from "../../model/problems.ts";
+import { type ObservedCluster, unknownProcesses } from "../../model/observed-cluster.ts";
+import type { Problem } from "../../model/problems.ts";
 import { formatDuration, formatInteger, formatMemory, formatRate } from "../../shared/format.ts";
 import { EmptyState, type ScreenProps, Section, SuggestedFix, Table } from "../../shared/parts.tsx";
 import { Diagram, processStateText, processStyleClass } from "./diagram.tsx";
@@ -39,7 +41,7 @@ function ProblemRow({
   );
 }
 
-function healthyClusterText(cluster: ClusterStatus): string {
+function healthyClusterText(cluster: ObservedCluster): string {
   const { spare } = quorumStatusOf(cluster);
   const failures =
     spare === 0
@@ -48,9 +50,9 @@ function healthyClusterText(cluster: ClusterStatus): string {
   return `${cluster.leader} leads in term ${cluster.term}. ${failures}`;
 }
 
-function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: ClusterStatus }): JSX.Element {
+function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: ObservedCluster }): JSX.Element {
   const { state, actions, cluster, isPast } = props;
-  const problems = findProblems(cluster);
+  const { problems } = judgeCluster(cluster);
   if (problems.length === 0)
     return (
       <section class="card well" aria-label="What is wrong">
@@ -69,10 +71,17 @@ function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: Clu
   );
 }
 
+/** Undefined unless the servers that report have all orders. Without a leader, each server has only its own. */
+function totalOrders(cluster: ObservedCluster): number | undefined {
+  const servers = [...cluster.processes, ...unknownProcesses(cluster)].filter(({ role }) => role === "order");
+  const counts = cluster.processes.flatMap(({ role, orders = [] }) => (role === "order" ? orders : []));
+  if (counts.length < (cluster.isLeaderless ? servers.length : 1)) return undefined;
+  return cluster.isLeaderless ? counts.reduce((a, b) => a + b, 0) : Math.max(...counts);
+}
+
 function OrderStatistics({ state }: ScreenProps): JSX.Element {
   const last = state.samples.at(-1);
-  const counts = (state.cluster?.processes ?? []).map((row) => row.orders ?? 0);
-  const orders = state.cluster?.isLeaderless ? counts.reduce((a, b) => a + b, 0) : Math.max(0, ...counts);
+  const hasTimes = state.cluster?.engine !== "course";
   const figure = (label: string, value: string): JSX.Element => (
     <div key={label}>
       <dt>{label}</dt>
@@ -84,9 +93,9 @@ function OrderStatistics({ state }: ScreenProps): JSX.Element {
   return (
     <dl class="figures">
       {figure("orders a second", shown(last?.ordersPerSecond, formatRate))}
-      {figure("half answered within", shown(last?.p50Ms, formatDuration))}
-      {figure("99 % within", shown(last?.p99Ms, formatDuration))}
-      {figure("orders in all", formatInteger(orders))}
+      {hasTimes && figure("half answered within", shown(last?.p50Ms, formatDuration))}
+      {hasTimes && figure("99 % within", shown(last?.p99Ms, formatDuration))}
+      {figure("orders in all", shown(state.cluster && totalOrders(state.cluster), formatInteger))}
     </dl>
   );
 }
@@ -101,7 +110,7 @@ const processTableColumns = [
   "Restarts",
 ] as const;
 
-function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Element {
+function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.Element {
   const newest = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
   const hits = ({ cache }: ProcessRow): string => {
     const asked = (cache?.hits ?? 0) + (cache?.misses ?? 0);
@@ -112,7 +121,7 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
     row.position === undefined ? "–" : formatInteger(newest - row.position),
     hits(row),
     row.rssBytes === undefined ? "–" : formatMemory(row.rssBytes),
-    formatInteger(row.restarts),
+    cluster.isPartial ? "–" : formatInteger(row.restarts),
   ];
   return (
     <Table
@@ -133,13 +142,19 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
           ))}
         </tr>
       ))}
+      {unknownProcesses(cluster).map(({ name }) => (
+        <tr key={name}>
+          <th scope="row">{name}</th>
+          <td colSpan={processTableColumns.length - 1}>unknown</td>
+        </tr>
+      ))}
     </Table>
   );
 }
 
 /** Shows the cluster's status at one moment. Order rate and latency are left out when that moment is in the past. */
 export function ClusterView(
-  props: ScreenProps & { readonly cluster: ClusterStatus; readonly isPast?: boolean },
+  props: ScreenProps & { readonly cluster: ObservedCluster; readonly isPast?: boolean },
 ): JSX.Element {
   const { state, actions, cluster, isPast = false } = props;
   const flows = !isPast && (state.samples.at(-1)?.ordersPerSecond ?? 0) > 0;

@@ -1,17 +1,26 @@
 /**
  * A diagram of the processes and their network links. Processes are rows of ordinary HTML, and links are SVG lines that
  * stretch between the rows, so the diagram fits any width without scaling its text. It is hidden from screen readers,
- * because the process table has the same content.
+ * because the process table has the same states.
  */
+
 import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
+import { type DiagramLink, layOutDiagram } from "../../model/diagram-layout.ts";
+import {
+  type ObservedCluster,
+  type ProcessIdentity,
+  unknownProcesses,
+} from "../../model/observed-cluster.ts";
 import { formatInteger } from "../../shared/format.ts";
 
-export function processStateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
+export function processStateText(row: ProcessRow, { engine, leader, term }: ClusterStatus): string {
   if (row.life !== "ready") return row.life;
   if (row.silent) return "no answer";
   if (row.name === leader) return term > 0 ? `leads, term ${term}` : "leads";
   if (row.role !== "order") return "ready";
+  // In a published protocol, only the front-end's choice counts, whatever a replica believes.
+  if (engine === "course") return leader === null ? "ready" : "follows";
   if (row.membership === "learner") return "learns";
   return row.state === "follower" ? "follows" : (row.state ?? "ready");
 }
@@ -26,18 +35,10 @@ export function processStyleClass(
   return row.name === cluster.leader ? "leader" : "good";
 }
 
-type LinkState = "works" | "slow" | "cut" | "none";
-
-function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus): LinkState {
-  if (a.life !== "ready" || b.life !== "ready") return "none";
-  const joins = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
-    (from === a.name && to === b.name) || (from === b.name && to === a.name);
-  if (links?.cuts.some(joins)) return "cut";
-  return links?.slows.some(({ name }) => name === a.name || name === b.name) ? "slow" : "works";
+function linkState({ ends }: DiagramLink, { links }: ClusterStatus): "works" | "slow" | "cut" {
+  if (links?.cuts.some(({ from, to }) => ends.includes(from) && ends.includes(to))) return "cut";
+  return links?.slows.some(({ name }) => ends.includes(name)) ? "slow" : "works";
 }
-
-/** The horizontal centre of column `i` out of `count` equal columns, as a percentage of the total width. */
-export const columnCentrePercent = (i: number, count: number): number => ((i + 0.5) * 100) / count;
 
 /** A replica's position in the log, as a percentage of the most advanced replica's position. */
 function progressPercent({ position = 0 }: ProcessRow, newest: number): number {
@@ -89,65 +90,62 @@ function ReplicationProgressBar({ row, newest }: { row: ProcessRow; newest: numb
 }
 
 export function Diagram(props: {
-  cluster: ClusterStatus;
+  cluster: ObservedCluster;
   flows: boolean;
   /** What a box shows below its state, instead of the progress of replication. */
   notes?: (row: ProcessRow) => JSX.Element;
 }): JSX.Element {
   const { cluster, flows, notes } = props;
   const replicas = cluster.processes.filter(({ role }) => role === "order");
-  const others = cluster.processes
-    .filter(({ role }) => role !== "order")
-    .toSorted((a, b) => b.role.localeCompare(a.role) || a.id - b.id);
   const newest = Math.max(0, ...replicas.map(({ position = 0 }) => position));
-  const leader = replicas.find(({ name }) => name === cluster.leader);
-  const row = (rows: readonly ProcessRow[]): JSX.Element => (
-    <div class="nodes">
-      {rows.map((each) => (
-        <ProcessNode key={each.name} row={each} cluster={cluster}>
-          {/* Recordings have no positions. */}
-          {notes?.(each) ??
-            (each.role === "order" && newest > 0 && <ReplicationProgressBar row={each} newest={newest} />)}
-        </ProcessNode>
-      ))}
-    </div>
+  const stopped = cluster.processes.filter(({ life }) => life !== "ready").map(({ name }) => name);
+  const { upper, lower, links } = layOutDiagram(
+    cluster,
+    [...cluster.processes, ...unknownProcesses(cluster)],
+    stopped,
   );
-  // In a protocol without a leader, the other processes talk to every order server, and those not to each other.
-  const toLeader = others.flatMap((other, i) =>
-    replicas.map((replica, j) => {
-      if (replica !== leader && !cluster.isLeaderless) return null;
-      const state = linkState(other, replica, cluster);
-      const isMoving = flows && state === "works" && other.role === "frontend";
-      const [from, to] = [columnCentrePercent(i, others.length), columnCentrePercent(j, replicas.length)];
-      const path = `M${from},0 C${from},50 ${to},50 ${to},100`;
-      return <path key={`${other.name} ${j}`} d={path} class={`link ${state}${isMoving ? " flows" : ""}`} />;
-    }),
-  );
-  const between = (cluster.isLeaderless ? [] : replicas).flatMap((a, i) =>
-    replicas.slice(i + 1).map((b, j) => {
-      const [from, to] = [
-        columnCentrePercent(i, replicas.length),
-        columnCentrePercent(i + 1 + j, replicas.length),
-      ];
-      const depth = 60 + 60 * j;
-      const isMoving = flows && (a === leader || b === leader);
-      const state = linkState(a, b, cluster);
-      const path = `M${from},0 C${from},${depth} ${to},${depth} ${to},0`;
-      return (
-        <path
-          key={a.name + b.name}
-          d={path}
-          class={`link ${state}${isMoving && state === "works" ? " flows" : ""}`}
-        />
-      );
-    }),
-  );
+  const box = ({ name }: ProcessIdentity): JSX.Element => {
+    const row = cluster.processes.find((each) => each.name === name);
+    return row === undefined ? (
+      <div key={name} class="node odd">
+        <b>{name}</b>
+        <span>{name === cluster.leader ? "chosen to lead" : "unknown"}</span>
+      </div>
+    ) : (
+      <ProcessNode key={name} row={row} cluster={cluster}>
+        {/* Recordings have no positions. */}
+        {notes?.(row) ??
+          (row.role === "order" && newest > 0 && <ReplicationProgressBar row={row} newest={newest} />)}
+      </ProcessNode>
+    );
+  };
+  const line = (link: DiagramLink): JSX.Element => {
+    const state = linkState(link, cluster);
+    const isMoving = flows && link.carriesOrders && state === "works";
+    return <path key={link.ends.join()} d={link.path} class={`link ${state}${isMoving ? " flows" : ""}`} />;
+  };
+  const strip = (place: DiagramLink["strip"]): JSX.Element => {
+    const inside = links.filter((link) => link.strip === place);
+    return (
+      <div class={`strip ${place}`}>
+        <StretchedSvg>{inside.map(line)}</StretchedSvg>
+        {inside
+          .flatMap(({ label }) => label ?? [])
+          .map(({ text, x, y }) => (
+            <small class="carries" key={text} style={{ left: `${x}%`, top: `${y}%` }}>
+              {text}
+            </small>
+          ))}
+      </div>
+    );
+  };
   return (
     <div class="diagram" aria-hidden="true">
-      {row(others)}
-      <StretchedSvg>{toLeader}</StretchedSvg>
-      {row(replicas)}
-      {replicas.length > 1 && <StretchedSvg>{between}</StretchedSvg>}
+      {upper.length > 1 && strip("above")}
+      <div class="nodes">{upper.map(box)}</div>
+      {strip("between")}
+      <div class="nodes">{lower.map(box)}</div>
+      {lower.length > 1 && !cluster.isLeaderless && strip("below")}
     </div>
   );
 }

@@ -5,8 +5,8 @@ import { useState } from "preact/hooks";
 import { processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type FaultRequest, faultCommandLines } from "../../model/faults.ts";
+import { judgeCluster } from "../../model/judge-cluster.ts";
 import { describeFaultEffect, resolveProcessNames } from "../../model/majority.ts";
-import { findProblems } from "../../model/problems.ts";
 import {
   ActionButton,
   EmptyState,
@@ -27,9 +27,11 @@ function ProcessSelect(props: {
   readonly choose: (name: string) => void;
 }): JSX.Element {
   const { label, value, cluster, choose } = props;
-  const ofGroups = processGroups.map((name) => {
-    return [name, name === "leader" ? `leader (${cluster.leader ?? "none now"})` : name] as const;
-  });
+  const ofGroups = processGroups
+    .filter((name) => !(cluster.isLeaderless && /leader|follower/.test(name)))
+    .map((name) => {
+      return [name, name === "leader" ? `leader (${cluster.leader ?? "none now"})` : name] as const;
+    });
   const ofProcesses = cluster.processes.map(({ name }) => [name, name] as const);
   return <Select label={label} value={value} options={[...ofGroups, ...ofProcesses]} choose={choose} />;
 }
@@ -69,7 +71,7 @@ function FaultControl(
 
 function ActiveFaults(props: ScreenProps & { readonly cluster: ClusterStatus }): JSX.Element {
   const { state, actions, cluster } = props;
-  const active = findProblems(cluster).filter(({ remedy }) => remedy?.request !== undefined);
+  const active = judgeCluster(cluster).problems.filter(({ remedy }) => remedy?.request !== undefined);
   if (active.length === 0)
     return (
       <Section title="Active faults">
@@ -168,8 +170,8 @@ function FaultControls(props: ScreenProps & { readonly cluster: ClusterStatus })
 }
 
 export function FaultInjectionScreen(props: ScreenProps): JSX.Element {
-  const { cluster, samples } = props.state;
-  if (cluster === undefined) return <EmptyState>Waiting for the market …</EmptyState>;
+  const { cluster, samples, ended } = props.state;
+  if (cluster === undefined || ended) return <EmptyState>Waiting for the market …</EmptyState>;
   const flows = (samples.at(-1)?.ordersPerSecond ?? 0) > 0;
   return (
     <div class="stack">

@@ -72,6 +72,12 @@ export function PromisesScreen(props: ScreenProps): JSX.Element {
     <div class="stack">
       <ShopperControl {...props} />
       <Section title="Seven promises">
+        {props.state.cluster?.engine === "course" && (
+          <p>
+            These are Bazaar's promises. The published protocol does not make them, and needs only one replica
+            where they say "majority".
+          </p>
+        )}
         <ul class="promises">
           {shown.map((promise) => (
             <VerdictView key={promise.name} promise={promise} now={at} isShopping={isShopping} />

@@ -1,13 +1,16 @@
 /**
  * Shows the same events as `bazaar watch`, newest first, with filters. Updates pause while the list is scrolled down.
  */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { requestTopic } from "../../../protocol/request-events.ts";
 import type { FormattedEvent } from "../../model/frames.ts";
 import { formatTimeOfDay, plural } from "../../shared/format.ts";
 import { EmptyState, type ScreenProps, Section, Select } from "../../shared/parts.tsx";
 import { Charts } from "./charts.tsx";
 
+const publishedTopics = [requestTopic, "election", "recovery", "processes", "links"];
 const shownEventsMax = 400;
 /** The event list counts as being at the top, and keeps updating, while it is scrolled by less than this. */
 const scrollTopTolerancePixels = 8;
@@ -45,6 +48,7 @@ export function TimelineScreen({ state }: ScreenProps): JSX.Element {
     if (isAtTop) setReadUntil(undefined);
     else if (readUntil === undefined) setReadUntil(state.events.at(-1)?.at);
   };
+  const topics = state.cluster?.engine === "course" ? publishedTopics : state.topics;
   const names = state.cluster?.processes.map(({ name }) => name) ?? [];
   return (
     <div class="stack">
@@ -74,7 +78,7 @@ export function TimelineScreen({ state }: ScreenProps): JSX.Element {
         }
       >
         <div class="row topics" role="group" aria-label="Topics">
-          {state.topics.map((topic) => (
+          {topics.map((topic) => (
             <button
               key={topic}
               type="button"

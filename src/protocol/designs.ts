@@ -1,8 +1,9 @@
 /**
  * How the four published designs differ. Each value stands beside what the system's documents state, or beside the
- * word "silent" if they leave it open and the value is our choice. Their routes and files are in ../wires.
+ * word "silent" if they leave it open and the value is our choice. Their routes and files are in published/wires.
+ * The tiers in published/ run these designs, and the console draws and judges by them.
  */
-import type { DialectName } from "../../src/protocol/dialects.ts";
+import type { DialectName } from "./dialects.ts";
 
 export interface Design {
   /**
