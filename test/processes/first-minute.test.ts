@@ -35,7 +35,10 @@ async function restart(market: Market, options: MarketOptions = {}): Promise<voi
 test("a newcomer looks up, buys, kills the leader and finds the order, by keyboard", { skip }, async (t) => {
   const market = await startMarket(t);
   const address = await printedAddress(market);
-  assert.match(market.supervisorOutput, /^ready in .*\n\nOpen this in a browser.*\nconsole /m);
+  assert.match(
+    market.supervisorOutput,
+    /^ready in .*\n\nOpen this in a browser.*kill the leader.*\nconsole /m,
+  );
   const browser = await launchChromium();
   registerCleanup(t, () => browser.close());
   const page = await browser.newPage({ viewport: { width: 1_366, height: 768 }, reducedMotion: "reduce" });
@@ -98,6 +101,23 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
   await press(`Start ${dead.name} again`);
   await box(dead.name).getByText("your order").waitFor();
 
+  await t.test("the steps outlive a reload, and a visit to the order's trace", async () => {
+    await page.reload();
+    await page.getByText(`You killed ${dead.name}.`).waitFor();
+    await page.getByRole("button", { name: "Trace your order" }).click();
+    await page.getByRole("heading", { name: "Trace an order" }).waitFor();
+    await page.goBack();
+    await page.getByRole("button", { name: "Find my order" }).click();
+    await see("Order #3 is safe");
+  });
+
+  await t.test("a look-up stays outdated after an order of another item", async () => {
+    await page.getByRole("combobox").selectOption("BoarCo");
+    await page.getByRole("button", { name: "Buy one" }).click();
+    await see("Order #4");
+    await see("999 FishCo left That was before your order. Look again!");
+  });
+
   await t.test("the office shows bought and sold units apart", async () => {
     await press("Open the back office");
     await page.setViewportSize({ width: 1_366, height: 768 });
@@ -119,6 +139,27 @@ test("a newcomer looks up, buys, kills the leader and finds the order, by keyboa
     },
   );
   assert.deepEqual(errors, []);
+
+  await t.test(
+    "a standalone market at the same address shows no former order, and offers no kill",
+    async () => {
+      await page.goto("about:blank");
+      await market.stop();
+      const { port } = new URL(address);
+      const next = await startMarket(t, { standalone: true, words: ["--console", port] });
+      await page.goto(await printedAddress(next));
+      assert.equal(new URL(page.url()).port, port);
+      await see("Place an order first.");
+      assert.match(next.supervisorOutput, /Open this in a browser to buy something, and find/);
+      assert.deepEqual(
+        await page
+          .locator(".try")
+          .getByText(/kill|copied|break/i)
+          .allTextContents(),
+        [],
+      );
+    },
+  );
 });
 
 test("a sample keeps its rights over restarts, until it has had a token", async (t) => {

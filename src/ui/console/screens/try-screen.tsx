@@ -1,6 +1,5 @@
-/** A sample market's first screen: four steps, whose effects appear in the picture of the processes. */
+/** A sample market's first screen: steps that work in any order, and whose effects appear in the picture of the processes. */
 import type { ComponentChildren, JSX } from "preact";
-import { useState } from "preact/hooks";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
 import { quorumStatusOf } from "../../model/majority.ts";
 import type { MarketReply } from "../../shared/actions.ts";
@@ -17,6 +16,7 @@ import {
 import { ActionButton, LinkButton, type ScreenProps, Select, StaleDataWarning } from "../../shared/parts.tsx";
 import { ClusterScreen } from "./cluster-screen.tsx";
 import { Diagram } from "./diagram.tsx";
+import { useTabState } from "./use-tab-state.ts";
 
 type Answer<Data> = MarketReply & { readonly data: Data };
 
@@ -53,7 +53,7 @@ function Step(props: {
 
 /** `killedIn` is the cluster's status at the moment when this screen killed its leader. */
 function electionResult(killedIn: ClusterStatus, { leader, term }: ClusterStatus): readonly [string, string] {
-  const headline = leader !== null && term > killedIn.term ? `${leader} leads now` : "The others vote …";
+  const headline = leader !== null && term > killedIn.term ? `${leader} leads now` : "No new leader yet";
   return [headline, `You killed ${killedIn.leader}.`];
 }
 
@@ -65,27 +65,31 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
   };
   const load = () => Promise.all([loadItems(actions, resource), ask<Api["Caller"]>("GET", "-/caller")]);
   const { data: [items = [], caller] = [], failure } = useAsyncData(resource, load, refreshMs);
-  const [chosen, setChosen] = useState<string>();
-  const [seen, setSeen] = useState<Answer<Item>>();
-  const [placed, setPlaced] = useState<Answer<Order>>();
-  const [killedIn, setKilledIn] = useState<ClusterStatus>();
-  const [found, setFound] = useState<Answer<Order>>();
+  const [chosen, setChosen] = useTabState<string>("chosen item");
+  const [seen, setSeen] = useTabState<Answer<Item>>("look-up");
+  const [placed, setPlaced] = useTabState<Answer<Order>>("order");
+  // The log position of this screen's last order of each item, by the item's name.
+  const [orderedAt, setOrderedAt] = useTabState<Readonly<Record<string, number>>>("order positions");
+  const [killedIn, setKilledIn] = useTabState<ClusterStatus>("kill");
+  const [found, setFound] = useTabState<Answer<Order>>("found order");
   if (cluster === undefined || state.ended) return <ClusterScreen state={state} actions={actions} />;
 
   const name = chosen ?? items[0]?.name ?? "";
   const number = placed?.data.number;
-  const isOutdated =
-    seen?.data.name === placed?.data.lines[0]?.name && (seen?.position ?? 0) < (placed?.position ?? 0);
+  const isOutdated = seen !== undefined && (seen.position ?? 0) < (orderedAt?.[seen.data.name] ?? 0);
   const dead = cluster.processes.find(({ role, life }) => role === "order" && life === "down");
-  const hasSpare = quorumStatusOf(cluster).spare > 0;
+  const { replicas, needed, spare } = quorumStatusOf(cluster);
+  const hasFailover = replicas > needed;
   const lookUp = async (): Promise<void> =>
     setSeen(await ask("GET", `${resource}/${encodeURIComponent(name)}`));
   const trade = async (type: Order["type"]): Promise<void> => {
-    setPlaced(await ask("POST", "orders", { name, quantity: 1, type }));
+    const order = await ask<Order>("POST", "orders", { name, quantity: 1, type });
+    setPlaced(order);
+    setOrderedAt({ ...orderedAt, [name]: order.position ?? 0 });
     setFound(undefined);
   };
   const kill = async (): Promise<void> => {
-    if (!hasSpare || cluster.leader === null)
+    if (spare <= 0 || cluster.leader === null)
       throw new Error("No other replica could take over now. See Processes in the menu.");
     await actions.fault({ verb: "kill", name: cluster.leader, stayDown: true });
     setKilledIn(cluster);
@@ -141,7 +145,7 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
         </Step>
         <Step
           title="Place an order"
-          hint="Watch it being copied."
+          hint={replicas > 1 ? "Watch it being copied." : "Watch it being stored."}
           result={placed && [`Order #${number}`, orderText(placed.data)]}
         >
           <ActionButton label="Buy one" disabled={!name} run={() => trade("buy")} />
@@ -149,20 +153,22 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
             <ActionButton label="Sell one" run={() => trade("sell")} />
           )}
         </Step>
-        <Step
-          title="Kill the leader"
-          hint={dead ? `${dead.name} is down.` : "A real process, and a real kill -9."}
-          result={killedIn && electionResult(killedIn, cluster)}
-        >
-          <ActionButton
-            label={dead ? `Start ${dead.name} again` : "Kill it"}
-            kind={dead ? "plain" : "danger"}
-            run={dead ? () => actions.fault({ verb: "start", name: dead.name }) : kill}
-          />
-        </Step>
+        {hasFailover && (
+          <Step
+            title="Kill the leader"
+            hint={dead ? `${dead.name} is down.` : "A real process, and a real kill -9."}
+            result={killedIn && electionResult(killedIn, cluster)}
+          >
+            <ActionButton
+              label={dead ? `Start ${dead.name} again` : "Kill it"}
+              kind={dead ? "plain" : "danger"}
+              run={dead ? () => actions.fault({ verb: "start", name: dead.name }) : kill}
+            />
+          </Step>
+        )}
         <Step
           title="Find your order"
-          hint="Did it survive?"
+          hint={placed ? "Is it still there?" : "Place an order first."}
           result={found && [`Order #${found.data.number} is safe`, orderText(found.data)]}
         >
           <ActionButton label="Find my order" disabled={!placed} run={find} />
@@ -174,7 +180,7 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
       <p class="row">
         {placed && <LinkButton text="Trace your order" click={() => actions.go(`/orders/${number}`)} />}
         <LinkButton text="Race for the last unit" click={() => actions.go("/shop")} />
-        <LinkButton text="Break more" click={() => actions.go("/break")} />
+        {hasFailover && <LinkButton text="Break more" click={() => actions.go("/break")} />}
         <LinkButton text="Open the back office" click={() => actions.go("/sell")} />
       </p>
     </div>

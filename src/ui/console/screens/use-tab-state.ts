@@ -1,0 +1,28 @@
+/** State that outlives a change of screen and a reload, until the browser's tab is closed. */
+import { useState } from "preact/hooks";
+
+/**
+ * Like `useState`, for values that JSON can hold. A value belongs to the console's token, which is new at every start, so
+ * another market at the same address never shows it. If the browser refuses storage, the value lasts as long as the screen.
+ */
+export function useTabState<Value>(
+  name: string,
+): readonly [Value | undefined, (value: Value | undefined) => void] {
+  const key = `bazaar ${name} ${location.hash}`;
+  const [value, setValue] = useState((): Value | undefined => {
+    try {
+      return JSON.parse(sessionStorage.getItem(key) ?? "null") ?? undefined;
+    } catch {
+      return undefined;
+    }
+  });
+  const store = (next: Value | undefined): void => {
+    setValue(next);
+    try {
+      sessionStorage.setItem(key, JSON.stringify(next ?? null));
+    } catch {
+      // The action that produced the value has succeeded, and must not be shown as failed.
+    }
+  };
+  return [value, store];
+}
