@@ -35,8 +35,8 @@ async function assertPortFree(port: number): Promise<void> {
 test("the README's quick start does what it says", async (t) => {
   const blocks = readmeCommandBlocks();
   const counts = blocks.map((lines) => lines.length);
-  assert.deepEqual(counts, [1, 2, 3, 2], "the README's commands are others: adapt this test to them");
-  const [[start = ""] = [], order = [], look = [], shop = []] = blocks;
+  assert.deepEqual(counts, [1, 1, 2, 3, 2], "the README's commands are others: adapt this test to them");
+  const [[start = ""] = [], [restart = ""] = [], order = [], look = [], shop = []] = blocks;
   const ports = new Set(blocks.flat().flatMap((line) => /http:\/\/127\.0\.0\.1:(\d+)/.exec(line)?.[1] ?? []));
   assert.equal(ports.size, 1);
   await assertPortFree(Number([...ports][0]));
@@ -44,15 +44,27 @@ test("the README's quick start does what it says", async (t) => {
   t.after(() => terminal.close());
 
   assert.ok(start.startsWith(installCommandPrefix), start);
-  const up = await terminal.startMarket(start.slice(installCommandPrefix.length));
+  let up = await terminal.startMarket(start.slice(installCommandPrefix.length));
+  const pressCtrlC = async (): Promise<void> => {
+    await terminal.status();
+    const ended = once(up.child, "close");
+    signalProcessGroup(up.child, "SIGINT");
+    await ended;
+  };
+  // The console's first screen leaves an order, and a replica that stays down.
+  await terminal.curl(order[0]);
+  if (!isQuickRun) {
+    await terminal.run(`${order[1]} --stay-down`);
+    await pressCtrlC();
+    up = await terminal.startMarket(restart);
+  }
   const before = await terminal.status();
 
-  // This order must get number 0, because the README's next command looks up order 0.
-  assert.equal((await terminal.curl(order[0])).data?.order_number, 0);
+  assert.equal((await terminal.curl(order[0])).data?.order_number, 1);
   await terminal.run(order[1]);
 
-  assert.equal((await terminal.curl(look[0])).data?.number, 0);
-  assert.equal((await terminal.curl(look[1])).data?.quantity, 997);
+  assert.equal((await terminal.curl(look[0])).data?.length, 2);
+  assert.equal((await terminal.curl(look[1])).data?.quantity, 994);
   assert.match(await terminal.run(look[2]), /^order-\d /m);
   const awaitRecovery = (kills: number) =>
     eventually(
@@ -81,10 +93,7 @@ test("the README's quick start does what it says", async (t) => {
   }
   await terminal.run(shop[1]);
 
-  await terminal.status();
-  const ended = once(up.child, "close");
-  signalProcessGroup(up.child, "SIGINT");
-  await ended;
+  await pressCtrlC();
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), [], "Ctrl-C stops everything");
   assert.ok(existsSync(join(terminal.data, "cluster.json")), "the data stays");
 });
