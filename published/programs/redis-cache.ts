@@ -13,6 +13,7 @@ const connectTimeoutMs = 5_000;
 const commandTimeoutMs = 400;
 const pendingCommandsMax = 10_000;
 const reconnectMs = 250;
+const keysPerScan = 1_000;
 
 /** Resolves to the command's result, or to `undefined` if Redis fails or is silent. */
 async function attempt<Result>(
@@ -26,7 +27,10 @@ async function attempt<Result>(
   return outcome === "late" ? undefined : outcome.result;
 }
 
-/** Connects to Redis. `frontEnd` keeps the keys apart from those of other markets. */
+/**
+ * Connects to Redis. `frontEnd` keeps the keys apart from those of other markets. The cache starts empty, like the one in
+ * memory, because an earlier front-end at that address may have served another market.
+ */
 export async function openRedisCache(
   { host, port }: Address,
   frontEnd: Address,
@@ -52,8 +56,23 @@ export async function openRedisCache(
       `No Redis without a password answers at ${host}:${port}. Start it, or remove "redis" from the address file.`,
     );
   }
+  const prefix = `bazaar:${frontEnd.host}:${frontEnd.port}:`;
+  const ownKeys = { MATCH: `${prefix.replace(/[\\*?[\]]/g, "\\$&")}*`, COUNT: keysPerScan };
+  let cursor = "0";
+  do {
+    const page = await attempt(client.scan(cursor, ownKeys), connectTimeoutMs);
+    const removed = page?.keys.length && (await attempt(client.del(page.keys), connectTimeoutMs));
+    if (page === undefined || removed === undefined) {
+      client.destroy();
+      throw new OperatingFailure(
+        "wrong-data",
+        `The Redis at ${host}:${port} did not delete the old keys ${prefix}*. Allow SCAN and DEL, or remove "redis" from the address file.`,
+      );
+    }
+    cursor = page.cursor;
+  } while (cursor !== "0");
   const counts = { ...noCacheCounts };
-  const redisKey = (key: string): string => `bazaar:${frontEnd.host}:${frontEnd.port}:${key.slice(1, -1)}`;
+  const redisKey = (key: string): string => prefix + key.slice(1, -1);
   return {
     counts,
     async get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply> {

@@ -124,9 +124,24 @@ function startRedis(tiers: Tiers): Promise<unknown> {
   return tiers.run("redis", ["redis-server", ...flags], /Ready to accept/);
 }
 
+async function callRedis(tiers: Tiers, ...words: readonly string[]): Promise<string> {
+  return (await promisify(execFile)("redis-cli", ["-p", `${tiers.port("redis")}`, ...words])).stdout.trim();
+}
+
+/** Plays the document on a Redis with a former market's stock, and with more foreign keys than one SCAN reads. */
+async function playAfterFormerMarket(tiers: Tiers): Promise<void> {
+  const prefix = `bazaar:127.0.0.1:${tiers.port("frontend-1")}`;
+  const former = Array.from({ length: 20 }, (_, i) => `${prefix}:Stock${i}`);
+  const foreign = [`${prefix}0:FishCo`, ...Array.from({ length: 3_000 }, (_, i) => `${i}`)];
+  await callRedis(tiers, "set", `${prefix}:FishCo`, JSON.stringify({ data: fish(7) }));
+  await callRedis(tiers, "mset", ...[...former, ...foreign].flatMap((key) => [key, "old"]));
+  await playDocument(tiers);
+  assert.equal(await callRedis(tiers, "del", ...former), "0");
+  assert.equal(await callRedis(tiers, "del", ...foreign), `${foreign.length}`);
+}
+
 async function checkRedis(tiers: Tiers): Promise<void> {
-  const redis = async (...words: readonly string[]): Promise<string> =>
-    (await promisify(execFile)("redis-cli", ["-p", `${tiers.port("redis")}`, ...words])).stdout.trim();
+  const redis = (...words: readonly string[]): Promise<string> => callRedis(tiers, ...words);
   const lookUp = (quantity: number) => tiers.assertData("frontend-1", "GET /stocks/FishCo", { quantity });
   const key = `bazaar:127.0.0.1:${tiers.port("frontend-1")}:FishCo`;
   const beforeMs = Date.now();
@@ -151,6 +166,10 @@ async function checkRedis(tiers: Tiers): Promise<void> {
   await tiers.waitForReply("frontend-1", "GET /cache_invalid/FishCo", invalidated);
   await lookUp(1000);
   assert.equal(await redis("exists", key), "1");
+
+  await tiers.kill("frontend-1");
+  await redis("acl", "setuser", "default", "-scan");
+  await assert.rejects(tiers.start("frontend-1"), /did not delete the old keys/);
 }
 
 const behaviour = "Asterix's tiers serve their documents' routes, and hide a killed leader from the client";
@@ -159,7 +178,7 @@ const skip = findProgram("redis-server") === undefined && "Redis is not installe
 test(`${behaviour}, with the cache in Redis`, { skip }, (t) =>
   playScenario(t, "asterix", [...names, "redis"], async (tiers) => {
     await startRedis(tiers);
-    await playDocument(tiers);
+    await playAfterFormerMarket(tiers);
     await checkRedis(tiers);
   }),
 );
