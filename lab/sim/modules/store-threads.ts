@@ -218,7 +218,7 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
     load: () => rows.load(),
     loadWithoutItems: async () => {
       const { state, ...stored } = await rows.load();
-      return { ...stored, state: state && { ...state, items: [] } };
+      return { ...stored, state: state && { ...state, items: [] }, ranges: new Map() };
     },
     itemsAfter: async (after) => {
       const { state } = await rows.load();

@@ -45,11 +45,23 @@ export function loadState(database: Database.Database): LoadedState {
 }
 
 /**
- * Loads the market's state except for its items. The caller must add them, and validate the result with
- * `restoreMarket` and `verifyLoadedRows`.
+ * Loads the market's state except for its items. The rows of the other tables are in `ranges`, by table name. They are
+ * encoded, because both threads would otherwise hold a sale's 100,000 ended holds as objects. The caller must add all
+ * rows to the state, and validate the result with `restoreMarket` and `verifyLoadedRows`.
  */
-export const loadWithoutItems = (database: Database.Database): LoadedState =>
-  readLoadedState(database, [itemsTable]);
+export function loadWithoutItems(
+  database: Database.Database,
+): LoadedState & { readonly ranges: ReadonlyMap<string, Uint8Array> } {
+  const loaded = readLoadedState(database, schema.tables);
+  const ranges = new Map<string, Uint8Array>();
+  for (const table of loaded.state === undefined ? [] : schema.tables)
+    if (table !== itemsTable)
+      ranges.set(
+        table.name,
+        encodeRange(readTable(database, table), table.row.write, Number.POSITIVE_INFINITY),
+      );
+  return { ...loaded, ranges };
+}
 
 /**
  * Reads the next batch of items with ids above `after`. They are returned encoded (row-ranges.ts), because bytes pass

@@ -1,6 +1,6 @@
 /** Opens the SQLite store: locks the replica's directory, quarantines a damaged file, and opens and checks the file. */
 
-import { emptyMarket, restoreMarket } from "../../app/schema.ts";
+import { emptyMarket, restoreMarket, schema } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Market } from "../../market/state/market.ts";
 import type { MarketState } from "../../market/state/state.ts";
@@ -117,8 +117,9 @@ async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryL
   try {
     const extent = await writer.call("open");
     reader = startReaderThread({ file }, { failed }, extent.size);
-    const { state, loadedHash, ...stored } = await reader.call("loadWithoutItems");
-    const market = state === undefined ? emptyMarket() : await loadMarketWithItems(file, reader, state);
+    const { state, loadedHash, ranges, ...stored } = await reader.call("loadWithoutItems");
+    const market =
+      state === undefined ? emptyMarket() : await loadMarketWithItems(file, reader, state, ranges);
     verifyLoadedRows(file, market, loadedHash);
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
@@ -132,10 +133,15 @@ async function openAndLoadDatabase(options: SqliteStoreOptions, lock: DirectoryL
 }
 
 /**
- * Reads all items from the database, and builds the in-memory market from them and `state`. Nothing writes to the
- * database meanwhile. If `restoreMarket` finds the state invalid, the file is reported as damaged.
+ * Reads all items from the database, and builds the in-memory market from them, `state` and `ranges`. Nothing
+ * writes to the database meanwhile. If `restoreMarket` finds the state invalid, the file is reported as damaged.
  */
-async function loadMarketWithItems(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
+async function loadMarketWithItems(
+  file: string,
+  reader: ReadThread,
+  state: MarketState,
+  ranges: ReadonlyMap<string, Uint8Array>,
+): Promise<Market> {
   const items: ItemRow[] = [];
   try {
     for (let before = -1; items.length > before; ) {
@@ -143,7 +149,11 @@ async function loadMarketWithItems(file: string, reader: ReadThread, state: Mark
       const range = await reader.call("itemsAfter", items.at(-1)?.id ?? Number.NEGATIVE_INFINITY);
       for (const row of decodeRange(range, itemsTable.row.read)) items.push(row);
     }
-    return restoreMarket({ ...state, items });
+    const tables = Array.from(
+      ranges,
+      ([name, range]) => [name, [...decodeRange(range, schema.tableNamed(name).row.read)]] as const,
+    );
+    return restoreMarket({ ...state, ...Object.fromEntries(tables), items });
   } catch (error) {
     if (error instanceof OperatingFailure) throw error;
     throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);

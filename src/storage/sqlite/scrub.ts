@@ -7,7 +7,7 @@ import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
 import type { Counters } from "../../market/values/counters.ts";
 import type { Digest } from "../store/port.ts";
-import { recomputeStoreDigest, unreadableDigest } from "../store/recompute.ts";
+import { condenseTables, recomputeStoreDigest, unreadableDigest } from "../store/recompute.ts";
 import { checkDerivedTables } from "./check-derived-tables.ts";
 import { StoreDamage } from "./file/damage.ts";
 import { toReadFailure } from "./file/file-failure.ts";
@@ -20,12 +20,13 @@ import { checkOrderTexts } from "./scrub/check-order-texts.ts";
 import { checkRevenue } from "./scrub/check-revenue.ts";
 import { checkDeclarations, checkIndexLayout, checkPages } from "./scrub/check-structure.ts";
 import type { Pace } from "./scrub/pace.ts";
+import { readTable } from "./tables/described-tables.ts";
 import {
   allOrderStates,
   countersFromColumns,
   readRowsFrom,
+  readSessionAnswers,
   readState,
-  readStateRows,
   readUnfinishedCopyHash,
 } from "./tables/tables.ts";
 
@@ -104,12 +105,14 @@ function computeDigest(database: Database.Database, pace: Pace, attempt = 1): Di
   }
   const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
   const erasures = countErasures.get();
-  const state = database.transaction(() => ({
+  const { tables, omittedHash, ...state } = database.transaction(() => ({
     counters: readCounters(database),
-    ...readStateRows(database),
+    sessionAnswers: [...readSessionAnswers(database)],
+    ...condenseTables((table) => readTable(database, table)),
   }))();
   const digest = recomputeStoreDigest({
-    state,
+    state: { ...state, ...tables },
+    omittedHash,
     orders: paced(allOrderStates(database, state.counters)),
     journal: paced(readRowsFrom(database, "journal", 0, state.counters)),
     answers: paced(readRowsFrom(database, "answers", 0, state.counters)),

@@ -8,6 +8,7 @@ import { latestRules, schema } from "../../app/schema.ts";
 import { byDepth, longTest } from "../../lib/depth.test-support.ts";
 import { marketState, replaceMarketState } from "../../market/state/market.ts";
 import { hashOfRows } from "../../market/state/state-checks.ts";
+import { rowsIn } from "../../market/tables/table.ts";
 import { copyWholeSnapshot } from "../store/copying.test-support.ts";
 import { openMemoryStore } from "../store/memory-store.ts";
 import { appendEntryRange, sampleRows } from "../store/sample-entries.test-support.ts";
@@ -122,4 +123,10 @@ longTest("a database opens unverified during an interrupted copy, and verified a
   await copyWholeSnapshot(snapshot, await store.beginCopy());
   await store.close();
   await reopen(false);
+});
+
+test("a start receives the rows of the state encoded, and not as objects", (t) => {
+  const { state = {}, ranges } = prepareQueries(sampleDatabase(t).database).loadWithoutItems();
+  for (const table of schema.tables) assert.deepEqual(rowsIn(state, table), []);
+  assert.equal(ranges.size, schema.tables.length - 1);
 });

@@ -7,20 +7,20 @@
  */
 
 import { schema } from "../../app/schema.ts";
-import { formatHash, HashSum } from "../../lib/hash128.ts";
+import { formatHash, type Hash128, HashSum } from "../../lib/hash128.ts";
 import { position as toPosition } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
 import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
-import type { MarketState } from "../../market/state/state.ts";
+import { buildTableFields, type MarketState } from "../../market/state/state.ts";
 import { hashOfRows, reservedUnits } from "../../market/state/state-checks.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { ItemRow, OrderState } from "../../market/tables/rows.ts";
-import { cancellationHash, orderHash } from "../../market/tables/rows.ts";
+import { cancellationHash, itemsTable, orderHash } from "../../market/tables/rows.ts";
 import { nextUnskippedNumber, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
-import { rowsIn } from "../../market/tables/table.ts";
+import { rowsIn, type Table } from "../../market/tables/table.ts";
 import { UnitSums } from "../../market/tables/unit-sums.ts";
 import type { Digest } from "./port.ts";
 
@@ -37,6 +37,8 @@ export const unreadableDigest: Digest = {
 /** One consistent view of a store's rows. */
 export interface RowSource {
   readonly state: Omit<MarketState, "definition">;
+  /** The sum of the hashes of the rows that `condenseTables` has left out of `state`. */
+  readonly omittedHash?: Hash128;
   /** All orders, ascending by number, each with its cancellation if it has one. */
   readonly orders: Iterable<OrderState>;
   readonly journal: Iterable<JournalRow>;
@@ -58,6 +60,20 @@ type UnitTotals = Readonly<
   Record<"bought" | "sold" | "volume" | "sellVolume" | "held" | "committed", UnitSums>
 >;
 
+/** Keeps only the rows whose content `recomputeStoreDigest` examines. The others, such as ended holds, are just hashed. */
+export function condenseTables(rowsOf: (table: Table) => Iterable<unknown>): {
+  readonly tables: Pick<MarketState, "items" | "sessions">;
+  readonly omittedHash: Hash128;
+} {
+  const omitted = new HashSum();
+  const tables = buildTableFields(schema, function* (table) {
+    for (const row of rowsOf(table))
+      if (table === itemsTable || table === skippedOrdersTable || table.reserves?.(row).length) yield row;
+      else omitted.add(table.hash(row));
+  });
+  return { tables, omittedHash: omitted.value() };
+}
+
 export function recomputeStoreDigest(rows: RowSource): Digest {
   const problems: string[] = [];
   const report = (problem: string): void => {
@@ -65,6 +81,7 @@ export function recomputeStoreDigest(rows: RowSource): Digest {
   };
   const { counters, items } = rows.state;
   const hash = new HashSum(hashOfRows(schema, rows.state));
+  if (rows.omittedHash !== undefined) hash.add(rows.omittedHash);
   const held = reservedUnits(schema, rows.state);
   const traded: UnitTotals = {
     bought: new UnitSums(),

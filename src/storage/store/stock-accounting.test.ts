@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { generators } from "../../../lab/features/commands.test-support.ts";
 import { goods, openShop, requestIdInSession, Shop } from "../../app/fixture.test-support.ts";
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../../app/schema.ts";
+import { holdsTable } from "../../features/holds/tables.ts";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
@@ -15,7 +16,8 @@ import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { marketState } from "../../market/state/market.ts";
 import { encodeState, readState } from "../../market/state/state-codec.ts";
-import { recomputeStoreDigest } from "./recompute.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import { condenseTables, recomputeStoreDigest } from "./recompute.ts";
 
 const stocksByLocation = [
   { location: "north", quantity: 25 },
@@ -121,8 +123,15 @@ test("over random commands, stock adds up at every location, and the change feed
         if (sequence % 20 === 0) copy = cloneThroughEncoding(shop);
       }
       const orders = shop.orders.map(({ number }) => shop.orderState(number));
+      const state = marketState(shop.market);
+      const { tables, omittedHash } = condenseTables((table) => rowsIn(state, table));
+      assert.ok(
+        rowsIn(tables, holdsTable).every(({ end }) => end === undefined),
+        "a scrub keeps no ended hold",
+      );
       const { problems } = recomputeStoreDigest({
-        state: marketState(shop.market),
+        state: { ...state, ...tables },
+        omittedHash,
         orders,
         journal: shop.journal,
         answers: shop.repliesByKey,

@@ -5,7 +5,6 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type Database from "better-sqlite3";
-import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { type Hash128, parseHash } from "../../../lib/hash128.ts";
 import {
@@ -21,8 +20,6 @@ import type { JournalRow } from "../../../market/changes/change.ts";
 import { orderEventsIn } from "../../../market/changes/event-changes.ts";
 import { changesAsOf, returnsIn, withLaterChanges } from "../../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
-import type { MarketState } from "../../../market/state/state.ts";
-import { buildTableFields } from "../../../market/state/state.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
@@ -44,7 +41,6 @@ import {
   orderFromColumns,
   orderStateFromColumns,
 } from "./columns.ts";
-import { readTable } from "./described-tables.ts";
 
 export interface StateColumns {
   readonly log_index: number;
@@ -117,15 +113,6 @@ export function countersFromColumns(row: StateColumns): Counters {
     earlierKeysUntil: ticks(row.rules?.earlier_keys_until ?? 0),
     time: checkedInteger(row.time),
   };
-}
-
-/**
- * Reads the mutable part of the market's state: the tables that features declare, and the stored replies of front-end
- * sessions.
- */
-export function readStateRows(database: Database.Database): Omit<MarketState, "definition" | "counters"> {
-  const tables = buildTableFields(schema, (table) => readTable(database, table));
-  return { ...tables, sessionAnswers: [...readSessionAnswers(database)] };
 }
 
 export function* readSessionAnswers(database: Database.Database): Iterable<StoredReply> {
