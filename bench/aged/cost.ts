@@ -11,8 +11,8 @@ export interface Cost {
   readonly peakMiB: number;
 }
 
-/** A sample walks the page tables of the measured processes, so frequent samples would slow them down. */
-const sampleEveryMs = 200;
+/** A sample walks the page tables of the measured processes, so a long job is sampled less often. */
+const samplePauseMs = (elapsedMs: number): number => Math.min(100 + elapsedMs / 50, 500);
 
 export const marketMiB = (market: Market): number =>
   memoryMiB(processTree(present(market.supervisor.pid, "a pid")), "Pss_Anon");
@@ -29,11 +29,12 @@ function descendantsProcessorSeconds(): number {
 export async function measureCost(work: () => Promise<unknown>, readMiB = descendantsMiB): Promise<Cost> {
   const beforeMiB = readMiB();
   let peakMiB = beforeMiB;
-  const sampler = setInterval(() => {
-    peakMiB = Math.max(peakMiB, readMiB());
-  }, sampleEveryMs);
   const [usedSeconds, beganMs] = [descendantsProcessorSeconds(), performance.now()];
-  await work().finally(() => clearInterval(sampler));
+  let sampler = setTimeout(function sample() {
+    peakMiB = Math.max(peakMiB, readMiB());
+    sampler = setTimeout(sample, samplePauseMs(performance.now() - beganMs));
+  }, samplePauseMs(0));
+  await work().finally(() => clearTimeout(sampler));
   return {
     seconds: (performance.now() - beganMs) / 1_000,
     processorSeconds: descendantsProcessorSeconds() - usedSeconds,
