@@ -34,9 +34,9 @@ function publishedLinks(design: Design): readonly TierLink[] {
     ];
   return [
     ["frontend", "catalog", ...reads, design.tellsCatalogWhoLeads && "who leads"],
-    ["leader", "frontend", "orders", "queries", heartbeats],
+    ["frontend", "leader", "orders", "queries", heartbeats],
     ["follower", "frontend", "elections"],
-    ["catalog", "leader", stock],
+    ["leader", "catalog", stock],
     ["leader", "follower", "orders", "resync"],
     ["follower", "follower", design.catchesUpWith !== "the leader" && "resync"],
   ];
@@ -48,7 +48,7 @@ function tierLinks({ engine, protocol }: System): readonly TierLink[] {
   return [
     ["frontend", "catalog", "look-ups"],
     ["frontend", "leader", "orders", "invalidations"],
-    ["catalog", "order", "changes of one replica"],
+    ["order", "catalog", "changes of one replica"],
     ["order", "order", engine === "embedded" ? "log entries, votes" : "state copies"],
   ];
 }
@@ -64,7 +64,7 @@ function curve(a: Box, b: Box): Pick<DiagramLink, "strip" | "path"> & { x: numbe
   if (isLower !== (b.role === "order")) {
     const [top, bottom] = isLower ? [b.x, a.x] : [a.x, b.x];
     const path = `M${top},0 C${top},50 ${bottom},50 ${bottom},100`;
-    return { strip: "between", path, x: 0.93 * a.x + 0.07 * b.x, y: isLower ? 79 : 21 };
+    return { strip: "between", path, x: 0.72 * a.x + 0.28 * b.x, y: isLower ? 62 : 38 };
   }
   const [base, depth] = [isLower ? 0 : 100, Math.min(125, 1.6 * Math.abs(a.x - b.x)) * (isLower ? 1 : -1)];
   const path = `M${a.x},${base} C${a.x},${base + depth} ${b.x},${base + depth} ${b.x},${base}`;

@@ -121,8 +121,8 @@ export function Diagram(props: {
   };
   const line = (link: DiagramLink): JSX.Element => {
     const state = linkState(link, cluster);
-    const isMoving = flows && link.carriesOrders && state === "works";
-    return <path key={link.ends.join()} d={link.path} class={`link ${state}${isMoving ? " flows" : ""}`} />;
+    const look = state === "works" && link.carriesOrders ? (flows ? "flows" : "order-path") : state;
+    return <path key={link.ends.join()} d={link.path} class={`link ${look}`} />;
   };
   const strip = (place: DiagramLink["strip"]): JSX.Element => {
     const inside = links.filter((link) => link.strip === place);

@@ -73,7 +73,7 @@ export function PromisesScreen(props: ScreenProps): JSX.Element {
       <ShopperControl {...props} />
       <Section title="Seven promises">
         {props.state.cluster?.engine === "course" && (
-          <p>
+          <p class="muted">
             These are Bazaar's promises. The published protocol does not make them, and needs only one replica
             where they say "majority".
           </p>

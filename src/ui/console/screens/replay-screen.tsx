@@ -8,7 +8,7 @@ import {
   orderRates,
   type Recording,
 } from "../../model/recording.ts";
-import { formatInteger, formatRate, formatTimeOfDay } from "../../shared/format.ts";
+import { formatInteger, formatRate, formatTimeOfDay, plural } from "../../shared/format.ts";
 import { useAsyncData } from "../../shared/market-data.ts";
 import {
   ActionButton,
@@ -39,7 +39,7 @@ function OrderRateChart(props: {
   return (
     <Section title="Orders">
       <p>
-        {formatInteger(orders)} orders until then.
+        {plural(orders, "order")} until then.
         {orders === 0 ? "" : ` The last one has position ${formatInteger(position)}.`}
       </p>
       <Chart
@@ -144,8 +144,11 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
         </button>
         <ActionButton label="Save as one file" run={save} />
         <span class="muted">
-          The file shows this screen anywhere, without Bazaar. It has the number of orders, not their
-          contents.
+          The file shows this screen anywhere, without Bazaar. It has{" "}
+          {data.protocol
+            ? "the logged requests, with their items and quantities"
+            : "the number of orders, not their contents"}
+          .
         </span>
       </div>
       <Replay {...props} recording={data} />
