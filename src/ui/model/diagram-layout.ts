@@ -48,7 +48,8 @@ function tierLinks({ engine, protocol }: System): readonly TierLink[] {
   return [
     ["frontend", "catalog", "look-ups"],
     ["frontend", "leader", "orders", "invalidations"],
-    ["order", "catalog", "changes of one replica"],
+    // A catalog follows any one replica, and its status does not say which.
+    ["order", "catalog", "changes"],
     ["order", "order", engine === "embedded" ? "log entries, votes" : "state copies"],
   ];
 }
@@ -99,7 +100,7 @@ export function layOutDiagram(
     return at(one)
       .flatMap((a) => at(other).map((b) => [a, b] as const))
       .filter(([a, b]) => text !== "" && (one !== other || a.x < b.x))
-      .sort((a, b) => span(a) - span(b))
+      .sort((a, b) => span(a) - span(b) || b[0].x - a[0].x)
       .map(([a, b], i): DiagramLink => {
         const { x, y, ...shape } = curve(a, b);
         const ends = [a.name, b.name] as const;
