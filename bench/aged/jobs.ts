@@ -1,11 +1,11 @@
 /** Everything that reads a market's history. Each job compares its result with what the market is known to contain. */
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
-import { call, dataOf } from "../../lab/harness/http.ts";
+import { type Answer, call, dataOf } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { countOrders } from "../../test/proof/large-market.ts";
-import { type Data, type Shop, sendRequest, token } from "../delay-shop.ts";
+import { type Data, type Shop, token } from "../delay-shop.ts";
 import { type History, refundMinor } from "./history.ts";
 import { checkDeep, jobTimeoutMs, runSubcommand } from "./subcommands.ts";
 
@@ -72,31 +72,32 @@ const exportJob = (what: string, rowsMin: (history: History) => number): Job => 
   },
 });
 
-/** Requests the report of the three days around the first order, and repeats that while the replica sums its orders. */
+/** Repeats a request after the status 503, as the client does. Lists have a low priority, and time out on a busy machine. */
+function read(market: Market, path: string): Promise<Answer> {
+  const request = async (): Promise<Answer | false> => {
+    const answer = await call(new URL(path, market.url).href, { token });
+    return answer.status !== 503 && answer;
+  };
+  return eventually(`an answer to ${path}`, request, jobTimeoutMs);
+}
+
+/** Requests the report of the three days around the first order. */
 async function report({ market, shop, orders, refunds }: JobContext, by: "day" | "hour"): Promise<void> {
   const firstMs = Date.parse(`${(await shop.data("GET /orders/0")).at}`);
   const day = (offset: number): string => new Date(firstMs + offset * 86_400_000).toISOString().slice(0, 10);
-  const request = async (): Promise<string | false> => {
-    const { status, text } = await sendRequest(
-      market.url,
-      `GET /reports/sales?by=${by}&from=${day(-1)}&to=${day(1)}`,
-    );
-    assert.ok(status === 200 || status === 503, text);
-    return status === 200 && text;
-  };
-  const { data } = JSON.parse(await eventually("a report", request, jobTimeoutMs)) as {
-    data: { total: Data };
-  };
-  assert.deepEqual([data.total.orders, data.total.refundedMinor], [orders, refunds * refundMinor]);
+  const answer = await read(market, `/reports/sales?by=${by}&from=${day(-1)}&to=${day(1)}`);
+  const total = dataOf(answer).total as Data;
+  assert.deepEqual([total.orders, total.refundedMinor], [orders, refunds * refundMinor]);
 }
 
 /** Follows a list until it has filled a page or has ended, as the back office does. Resolves to the number of rows. */
 async function countListed(market: Market, path: string): Promise<number> {
   let rows = 0;
   for (let next: string | undefined = `${path}&limit=${pageSize}`; next !== undefined && rows < pageSize; ) {
-    const answer = await call(new URL(next, market.url).href, { token });
+    const answer = await read(market, next);
     rows += Number(dataOf(answer).length);
-    next = /<(.+?)>/.exec(answer.headers.get("link") ?? "")?.[1];
+    const link: string | undefined = /<(.+?)>/.exec(answer.headers.get("link") ?? "")?.[1];
+    next = link && new URL(link, market.url + path).href;
   }
   return Math.min(rows, pageSize);
 }

@@ -1,4 +1,4 @@
-/** Measures jobs on a copy of an aged market. Each job gets new processes, so that it inherits no garbage. */
+/** Measures jobs on a copy of an aged market. Each job gets new processes, so that it inherits nothing from the others. */
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Market } from "../../lab/harness/market.ts";
