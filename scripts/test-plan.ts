@@ -186,6 +186,7 @@ export const slowestFiles: readonly string[] = [
   "test/processes/dialects.test.ts",
   "test/processes/api.test.ts",
   "test/processes/console.test.ts",
+  "test/processes/console-statements.test.ts",
   "test/processes/archive.test.ts",
   "test/processes/throwing-command.test.ts",
   "test/processes/standalone.test.ts",

@@ -66,7 +66,7 @@ export async function openRedisCache(
       client.destroy();
       throw new OperatingFailure(
         "wrong-data",
-        `The Redis at ${host}:${port} did not delete the old keys ${prefix}*. Allow SCAN and DEL, or remove "redis" from the address file.`,
+        `The Redis at ${host}:${port} did not delete the old keys ${prefix}*. Check that it answers and allows SCAN and DEL, or remove "redis" from the address file.`,
       );
     }
     cursor = page.cursor;

@@ -14,7 +14,7 @@ export const consoleTry: Scene = async (browser, cleanup) => {
   await clickButton(page, "Buy one");
   await page.getByText("your order", { exact: true }).nth(2).waitFor();
   await clickButton(page, "Kill it");
-  await page.getByText("new leader").waitFor();
+  await page.getByText("new leader", { exact: true }).waitFor();
   await eventually("a cache hit", async () => {
     await clickButton(page, "Look up");
     return await page.getByText("cache hit", { exact: true }).isVisible();

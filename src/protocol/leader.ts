@@ -5,7 +5,7 @@ import type { ProcessRow } from "./process.ts";
 export const electedLeader = (rows: readonly ProcessRow[]): ProcessRow | undefined =>
   rows.filter(({ up, state }) => up && state === "leader").sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0];
 
-/** Returns the leader's name, or `null` if no ready replica leads. `unobserved` are servers that have no row, but may lead. */
+/** Returns the leader's name, or `null` if no ready replica is known to lead. `unobserved` are servers that have no row, but may lead. */
 export function leaderName(
   engine: string,
   rows: readonly ProcessRow[],
@@ -13,11 +13,12 @@ export function leaderName(
 ): string | null {
   if (engine !== "course") return electedLeader(rows)?.name ?? null;
   // In a published protocol, the front-end chooses. A restarted leader does not know that it still leads, and a replaced
-  // one may believe that it does. So a replica's report counts only while the front-end reports nothing.
+  // one may believe that it does. So the replicas' reports count only while the front-end reports nothing, and if they agree.
   const ready = rows.filter(({ up }) => up);
-  const source =
-    ready.find(({ role }) => role === "frontend") ?? ready.findLast(({ leader }) => leader !== undefined);
-  return [...unobserved, ...ready].find(({ name }) => name === `order-${source?.leader}`)?.name ?? null;
+  const frontend = ready.find(({ role }) => role === "frontend");
+  const [id, ...rivals] = new Set((frontend ? [frontend] : ready).flatMap(({ leader }) => leader ?? []));
+  if (rivals.length > 0) return null;
+  return [...unobserved, ...ready].find(({ name }) => name === `order-${id}`)?.name ?? null;
 }
 
 /** Adds to each order replica's status row its membership in the Raft group, if the leader has reported the members. */

@@ -148,8 +148,10 @@ async function displaceEvents(system: System, market: Market): Promise<void> {
           get(`${market.url}/api/toys/Tux`, (reply) => reply.resume()),
           "close",
         );
-  for (const target = count() + 10_000; count() < target; )
+  for (let target = count() + 10_000, batch = 0; count() < target; batch++) {
+    assert.ok(batch < 20, "the log does not grow");
     for (let round = 0; round < 70; round++) await Promise.all(Array.from({ length: 10 }, cause));
+  }
 }
 
 async function drawFaults(t: TestContext, system: System): Promise<void> {
@@ -181,8 +183,10 @@ async function drawFaults(t: TestContext, system: System): Promise<void> {
     await check();
   }
   if (system !== "bazaar") {
+    const askedAt = Date.now();
+    await ask(market, "toys/Tux", settleTimeoutMs);
     await eventually("current requests", () =>
-      page.view().events.some(({ kind }) => kind === "request-answered"),
+      page.view().events.some(({ kind, at }) => kind === "request-answered" && at >= askedAt),
     );
     assert.ok(
       page.view().events.some(({ kind }) => kind === "process-killed"),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -27,7 +27,9 @@ test("a common prefix ends at the first difference or with the shorter list, in 
 
 test("a long list keeps its full blocks out of memory", (t) => {
   const before = process.memoryUsage().arrayBuffers;
-  const list = createList(newPath(t), 32 * marksPerBlock);
+  const directory = newPath(t);
+  const list = createList(directory, 32 * marksPerBlock);
+  assert.equal(readdirSync(directory).length, 32);
   assert.ok(process.memoryUsage().arrayBuffers - before < 2 * list.length);
 });
 

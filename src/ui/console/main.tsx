@@ -1,10 +1,12 @@
 /** The browser entry point of the console. It connects to the console's server, and re-renders on every update. */
+
 import { render } from "preact";
 import { applyFrame, emptyViewState } from "../model/view-state.ts";
 import { createMarketApi } from "../office/market-requests.ts";
 import { resetScrollAndFocus } from "../shared/page-layout.tsx";
 import { type ConnectionEvents, connect } from "./connection.ts";
 import { App, type AppProps } from "./screens/app.tsx";
+import { clearTabState } from "./screens/use-tab-state.ts";
 import { serverActions } from "./server-actions.ts";
 import { joinTabs } from "./tabs.ts";
 
@@ -59,6 +61,7 @@ document.body.addEventListener("click", (event) => {
 const events: ConnectionEvents = {
   frames: (frames) => {
     state = frames.reduce(applyFrame, state);
+    if (frames.some(({ kind }) => kind === "ended")) clearTabState();
     scheduleRender();
   },
   changed: (now) => {

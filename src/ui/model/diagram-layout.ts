@@ -3,10 +3,9 @@
  * between and below them. A published system's links follow from the design that its tiers run.
  */
 import { type Design, designs } from "../../protocol/designs.ts";
-import type { ClusterStatus } from "../../protocol/process.ts";
-import type { ProcessIdentity } from "./observed-cluster.ts";
+import type { ObservedCluster, ProcessIdentity } from "./observed-cluster.ts";
 
-type System = Pick<ClusterStatus, "engine" | "protocol" | "leader">;
+type System = Pick<ObservedCluster, "engine" | "protocol" | "leader" | "isPartial">;
 type LinkEnd = ProcessIdentity["role"] | "leader" | "follower";
 /** The label stands near the first end. A link that carries nothing does not exist. */
 type TierLink = readonly [LinkEnd, LinkEnd, ...carries: (string | false | undefined)[]];
@@ -17,7 +16,7 @@ export interface DiagramLink {
   /** An SVG path. All coordinates are percentages of the strip. */
   readonly path: string;
   readonly carriesOrders: boolean;
-  /** Of the links that carry the same, only the shortest has a label. */
+  /** Of the links that carry the same messages, only the shortest has a label. */
   readonly label: { readonly text: string; readonly x: number; readonly y: number } | undefined;
 }
 
@@ -28,7 +27,7 @@ function publishedLinks(design: Design): readonly TierLink[] {
   if (design.replicates === "catalogs")
     return [
       ["frontend", "catalog", ...reads, heartbeats],
-      ["frontend", "order", "orders", "next catalog", heartbeats],
+      ["frontend", "order", "orders", "catalog to use", heartbeats],
       ["order", "catalog", stock],
       ["catalog", "catalog", "updates", "resync"],
     ];
@@ -42,12 +41,13 @@ function publishedLinks(design: Design): readonly TierLink[] {
   ];
 }
 
-function tierLinks({ engine, protocol }: System): readonly TierLink[] {
+function tierLinks({ engine, protocol }: System, hasCatalog: boolean): readonly TierLink[] {
   if (protocol !== undefined) return publishedLinks(designs[protocol]);
   if (!["embedded", "etcd", "postgres"].includes(engine)) return [];
   return [
     ["frontend", "catalog", "look-ups"],
     ["frontend", "leader", "orders", "invalidations"],
+    ["order", "frontend", !hasCatalog && "look-ups"],
     // A catalog follows any one replica, and its status does not say which.
     ["order", "catalog", "changes"],
     ["order", "order", engine === "embedded" ? "log entries, votes" : "state copies"],
@@ -89,13 +89,15 @@ export function layOutDiagram(
       .map((process, i, all) => ({ ...process, x: columnCentrePercent(i, all.length) }));
   const [upper, lower] = [row(false), row(true)];
   const running = [...upper, ...lower].filter(({ name }) => !stopped.includes(name));
+  const isLeaderKnown = system.leader !== null || !system.isPartial;
   const at = (end: LinkEnd): readonly Box[] =>
     running.filter(
       ({ name, role }) =>
-        end === role || (role === "order" && end === (name === system.leader ? "leader" : "follower")),
+        end === role ||
+        (role === "order" && isLeaderKnown && end === (name === system.leader ? "leader" : "follower")),
     );
   const span = ([a, b]: readonly [Box, Box]): number => Math.round(Math.abs(a.x - b.x));
-  const links = tierLinks(system).flatMap(([one, other, ...carries]) => {
+  const links = tierLinks(system, at("catalog").length > 0).flatMap(([one, other, ...carries]) => {
     const text = carries.filter(Boolean).join(", ");
     return at(one)
       .flatMap((a) => at(other).map((b) => [a, b] as const))

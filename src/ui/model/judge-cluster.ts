@@ -22,6 +22,7 @@ const partialStateProblem: Problem = {
 };
 
 const isTierDown = (cluster: ObservedCluster, tier: ProcessRow["role"]): boolean =>
+  !cluster.silentHosts?.length &&
   ![...cluster.processes.filter(({ life }) => life === "ready"), ...unknownProcesses(cluster)].some(
     ({ role }) => role === tier,
   );
@@ -38,8 +39,7 @@ function publishedOrderProblems(cluster: ObservedCluster, design: Design): reado
     return [
       critical("Orders fail: no replica leads", "The front-end chooses a leader at its next heartbeat."),
     ];
-  const meaning =
-    "The front-end notices that at the next order or query, chooses a leader, and resends the request.";
+  const meaning = "At the next order or query, the front-end chooses a leader and resends the request.";
   return [{ severity: "notice", title: "No replica leads", meaning }];
 }
 

@@ -296,7 +296,7 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
 function publishedOutageRule(role: ProcessRow["role"], { replicates, heartbeatMs }: Design): string {
   if (role === "frontend") return "It is the only front-end.";
   if (replicates === "catalogs")
-    return "Requests that reach it fail. After a missed heartbeat, the front-end skips it.";
+    return "Requests sent to it fail. After a missed heartbeat, the front-end skips it.";
   if (role === "catalog") return "Only cached items can be looked up.";
   return `A leader skips a silent follower. The front-end replaces a silent leader after a failed ${heartbeatMs ? "heartbeat" : "request"}.`;
 }

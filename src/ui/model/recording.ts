@@ -6,7 +6,7 @@
 
 import type { LinkRules } from "../../lib/net/link-faults.ts";
 import { courseServers } from "../../protocol/course.ts";
-import { leaderName, withMemberships } from "../../protocol/leader.ts";
+import { electedLeader, leaderName, withMemberships } from "../../protocol/leader.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import type { GroupMember } from "../../protocol/process-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
@@ -154,6 +154,10 @@ function applyEventToLinks(links: LinkRules, { process, event }: TimelineEvent):
   }
 }
 
+/** A follower that catches up reports former memberships, so only the leader's reports count while there is one. */
+const isLedByOther = ({ rows }: ReplayState, process: string): boolean =>
+  (electedLeader(Object.values(rows).filter((row) => row !== null))?.name ?? process) !== process;
+
 export function applyEvent(before: ReplayState, logged: TimelineEvent): ReplayState {
   const { process, event } = logged;
   // A new start of the market heals all links, and may have other processes.
@@ -162,7 +166,9 @@ export function applyEvent(before: ReplayState, logged: TimelineEvent): ReplaySt
   return {
     ...state,
     run,
-    ...(event.kind === "members-changed" && { members: event.members }),
+    ...(event.kind === "members-changed" &&
+      event.members.length > 0 &&
+      !isLedByOther(state, process) && { members: event.members }),
     rows: { ...state.rows, [process]: applyEventToRow(state.rows[process] ?? null, logged) },
     links: applyEventToLinks(state.links, logged),
   };

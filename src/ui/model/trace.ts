@@ -97,10 +97,14 @@ export function explainOrderDelay({ timing, events }: Pick<OrderTrace, "timing" 
 /** Finds the failure or election in `events` that probably delayed a request, and describes it in words. */
 export function describeDelayCause(events: readonly FormattedEvent[]): string | undefined {
   const during = events.filter(({ kind }) => !normalOperationEventKinds.has(kind));
-  const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
+  const faults = during.filter(
+    ({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind),
+  );
+  const [cause] = faults;
+  const waited = faults.every(({ process }) => process === cause?.process) ? "waited" : "probably waited";
   const elected = during.find((event) => isElection(event) && event.at >= (cause?.at ?? 0));
   if (cause !== undefined && elected !== undefined)
-    return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and answered it.`;
+    return `It ${waited} because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and answered it.`;
   if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
   return elected && `It waited for an election: ${elected.process} ${elected.text}.`;
 }

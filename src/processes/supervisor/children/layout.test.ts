@@ -23,7 +23,7 @@ function maximumOf(protocol: DialectName, isExact: boolean, market: MarketDefini
 }
 
 test("only exact Asterix on the built-in market runs without the market's maximum stock", () => {
-  const stocks = structuredClone(present(builtinMarkets.get("stocks"), "stocks"));
+  const stocks = JSON.parse(JSON.stringify(builtinMarkets.get("stocks")));
   assert.equal(maximumOf("asterix", true, stocks), undefined);
   assert.equal(maximumOf("asterix", true, { ...stocks, items: stocks.items.slice(1) }), 5_000);
   assert.equal(maximumOf("asterix", false, stocks), 5_000);

@@ -74,8 +74,8 @@ export function PromisesScreen(props: ScreenProps): JSX.Element {
       <Section title="Seven promises">
         {props.state.cluster?.engine === "course" && (
           <p class="muted">
-            These are Bazaar's promises. The published protocol does not make them, and needs only one replica
-            where they say "majority".
+            These are Bazaar's promises. The published protocol does not guarantee them. It takes orders while
+            one replica works.
           </p>
         )}
         <ul class="promises">

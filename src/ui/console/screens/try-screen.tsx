@@ -57,8 +57,17 @@ function electionResult(killedIn: ClusterStatus, { leader, term }: ClusterStatus
   return [headline, `You killed ${killedIn.leader}.`];
 }
 
-export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
-  const { cluster, resource } = state;
+export function TryScreen(props: ScreenProps): JSX.Element {
+  const { cluster, ended } = props.state;
+  return cluster === undefined || ended ? (
+    <ClusterScreen {...props} />
+  ) : (
+    <TrySteps {...props} cluster={cluster} />
+  );
+}
+
+function TrySteps({ state, actions, cluster }: ScreenProps & { cluster: ClusterStatus }): JSX.Element {
+  const { resource } = state;
   const ask = async <Data,>(method: string, path: string, body?: object): Promise<Answer<Data>> => {
     const reply = await actions.market(method, path, body);
     return { ...reply, data: unwrapReply<Data>(reply) };
@@ -72,7 +81,6 @@ export function TryScreen({ state, actions }: ScreenProps): JSX.Element {
   const [orderedAt, setOrderedAt] = useTabState<Readonly<Record<string, number>>>("order positions");
   const [killedIn, setKilledIn] = useTabState<ClusterStatus>("kill");
   const [found, setFound] = useTabState<Answer<Order>>("found order");
-  if (cluster === undefined || state.ended) return <ClusterScreen state={state} actions={actions} />;
 
   const name = chosen ?? items[0]?.name ?? "";
   const number = placed?.data.number;
