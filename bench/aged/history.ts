@@ -35,14 +35,13 @@ async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
   const refunds = checkouts / oneIn.refund;
   await repeat(refunds, (i) => shop.text(`POST /orders/${i * oneIn.refund + 1}/refunds`, { refundMinor }));
   const erasures = Math.ceil(checkouts / oneIn.erasure);
-  const customers: unknown[] = [];
-  await repeat(erasures, async (i) =>
-    customers.push((await shop.data(`GET /orders/${i * oneIn.erasure + 1}`)).customer),
-  );
-  await repeat(erasures, async (i) => {
-    for (let after: unknown = "0"; after !== undefined; )
-      after = (await shop.data("POST /customers/forget", { customer: customers[i], after })).next;
-  });
+  // Each erasure scans an index of the whole history, so many at once would time out.
+  for (let i = 0; i < erasures; i++) {
+    const { customer } = await shop.data(`GET /orders/${i * oneIn.erasure + 1}`);
+    // An order has no customer if an earlier order had the same one.
+    for (let after: unknown = customer && "0"; after; )
+      after = (await shop.data("POST /customers/forget", { customer, after })).next;
+  }
   return { orders: await countOrders(shop.market), parcels, refunds, erasures };
 }
 
