@@ -12,8 +12,13 @@ const allocatorVariables = {
   MALLOC_MMAP_THRESHOLD_: "131072",
 };
 
-/** The subcommands that serve or read a whole market. For the others, a second start of Node would not pay. */
-const heavySubcommands = ["up", "backup", "restore", "recover"];
+/** By default V8 lets garbage grow to three times the decoded state. A market's processes set their own share later. */
+const slowGrowth = ["--heap-growing-percent=50"];
+
+/** The subcommands that serve or read a whole market, and their flags. For the others, a second start of Node would not pay. */
+const flagsBySubcommand = new Map(
+  Object.entries({ up: [], backup: slowGrowth, restore: slowGrowth, recover: slowGrowth }),
+);
 
 /** O_CLOEXEC, as /proc shows it. Node sets it on the inherited descriptors that have low numbers. */
 const closeOnExecFlag = 0o2000000;
@@ -51,12 +56,13 @@ function mayLoseInheritedFile() {
 export function applyMemorySettings(isEntryPoint) {
   const { argv, env, execArgv, execPath } = process;
   for (const [name, value] of Object.entries(allocatorVariables)) env[name] ??= value;
+  const flags = flagsBySubcommand.get(argv[2]);
   // If Node has flags, either the user has set them, or this is already the second execution.
-  if (!isEntryPoint || execArgv.length > 0 || !heavySubcommands.includes(argv[2])) return;
+  if (!isEntryPoint || execArgv.length > 0 || flags === undefined) return;
   // A preloaded module would run twice, and the permission model may forbid the call.
   if (/(^|\s)(-r|--require|--import|--permission)\b/.test(env.NODE_OPTIONS ?? "") || mayLoseInheritedFile())
     return;
   // src/processes/supervisor/children/layout.ts gives the children the same size, and explains it.
   const [, megabytes = "16"] = /.*--max.semi.space.size=(\d+)/.exec(env.NODE_OPTIONS ?? "") ?? [];
-  process.execve(execPath, [execPath, `--max-semi-space-size=${megabytes}`, ...argv.slice(1)], env);
+  process.execve(execPath, [execPath, `--max-semi-space-size=${megabytes}`, ...flags, ...argv.slice(1)], env);
 }
