@@ -1,10 +1,12 @@
 /** Injects the faults that the console's page requests: the same faults as the command line offers, and the loss of a disk. */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { present } from "../../src/lib/assert.ts";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
 import { askStatus, askSupervisorOrThrow } from "../../src/processes/supervisor/control/control-client.ts";
 import type { FaultRequest } from "../../src/ui/model/faults.ts";
-import { quorumStatusOf, resolveProcessNames } from "../../src/ui/model/majority.ts";
+import { faultObstacle, resolveProcessNames } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /**
@@ -36,26 +38,18 @@ export async function loseDisk(
   meanwhile: () => Promise<unknown> = async () => undefined,
 ): Promise<string> {
   const cluster = await askStatus(directory);
-  const [name, ...others] = resolveProcessNames(given, cluster);
-  const row = cluster.processes.find((each) => each.name === name);
-  if (row === undefined || row.role !== "order" || others.length > 0)
-    throw new Error("Disk loss can be simulated only for a single order replica. Choose one order replica.");
-  const { replicas, connected } = quorumStatusOf(cluster);
-  // Refuse unless all replicas work. With a lost disk and another replica down, the cluster could not recover by
-  // itself, and orders could be lost.
-  if (replicas < 3 || connected < replicas)
-    throw new Error(
-      "Simulating a lost disk is safe only if the market has at least three replicas, and all are healthy. Undo the other faults, or add replicas first.",
-    );
-  await askSupervisorOrThrow(directory, { verb: "kill", name: row.name, stayDown: true });
-  await eventually(`${row.name} to be down`, async () => {
-    const now = (await askStatus(directory)).processes.find((each) => each.name === row.name);
+  const obstacle = faultObstacle(cluster, { verb: "lose-disk", name: given });
+  if (obstacle !== undefined) throw new Error(obstacle);
+  const name = present(resolveProcessNames(given, cluster)[0], "a replica");
+  await askSupervisorOrThrow(directory, { verb: "kill", name, stayDown: true });
+  await eventually(`${name} to be down`, async () => {
+    const now = (await askStatus(directory)).processes.find((each) => each.name === name);
     return now?.life === "down" && now.pid === null;
   });
-  await rm(join(directory, row.name), { recursive: true });
+  await rm(join(directory, name), { recursive: true });
   await meanwhile();
-  await askSupervisorOrThrow(directory, { verb: "start", name: row.name });
-  return `${row.name} has lost its disk, and starts with an empty one.`;
+  await askSupervisorOrThrow(directory, { verb: "start", name });
+  return `${name} has lost its disk, and starts with an empty one.`;
 }
 
 async function healAllFaults(directory: string): Promise<string> {

@@ -202,7 +202,7 @@ export async function announceReady(
   const namesOf = (matches: (state: string) => boolean): string =>
     supervisor.processes.flatMap(({ plan, life }) => (matches(life) ? plan.name : [])).join(", ");
   const slow = setTimeout(() => {
-    const waiting = namesOf((state) => state !== "ready");
+    const waiting = namesOf((state) => state !== "ready") || "the replicas to elect a leader";
     output.say(
       "warn",
       "warning",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { makeClusterStatus } from "./cluster.test-support.ts";
-import { describeFaultEffect, quorumStatusOf } from "./majority.ts";
+import { describeFaultEffect, faultObstacle, quorumStatusOf } from "./majority.ts";
 
 const twoWayCut = (a: string, b: string) => [
   { from: a, to: b },
@@ -24,6 +24,25 @@ test("only replicas that are running and connected count towards the majority", 
     slows: [],
   };
   assert.equal(quorumStatusOf(makeClusterStatus({}, { links: all })).spare, -1);
+});
+
+test("a lost disk is offered only for one of at least three healthy replicas, and no fault in one process", () => {
+  const loss = { verb: "lose-disk", name: "leader" } as const;
+  assert.equal(faultObstacle(makeClusterStatus(), loss), undefined);
+  for (const change of [
+    { life: "down" },
+    { life: "paused" },
+    { state: "recovering" },
+    { membership: "none" },
+  ] as const)
+    assert.match(`${faultObstacle(makeClusterStatus({ "order-1": change }), loss)}`, /safe only if/);
+  for (const name of ["followers", "catalog-1", "order-9"])
+    assert.match(`${faultObstacle(makeClusterStatus(), { ...loss, name })}`, /single order replica/);
+  for (const verb of ["lose-disk", "pause"] as const)
+    assert.match(
+      `${faultObstacle(makeClusterStatus({}, { standalone: true }), { ...loss, verb })}`,
+      /--standalone/,
+    );
 });
 
 test("with the log in etcd or PostgreSQL, one working replica is enough to take orders", () => {

@@ -76,6 +76,22 @@ function clusterAfterFault(cluster: ClusterStatus, request: FaultRequest): Clust
   }
 }
 
+/** Says why the console offers no such fault now, or returns `undefined` if it does. Its page and its server both ask. */
+export function faultObstacle(cluster: ClusterStatus, request: FaultRequest): string | undefined {
+  if (cluster.standalone) return standaloneObstacle;
+  if (request.verb !== "lose-disk") return undefined;
+  const [name, ...others] = resolveProcessNames(request.name, cluster);
+  if (!name?.startsWith("order-") || others.length > 0) return "Choose a single order replica.";
+  const { replicas, connected } = quorumStatusOf(cluster);
+  // With a lost disk and another replica down, the cluster could not recover by itself, and orders could be lost.
+  return replicas < 3 || connected < replicas
+    ? "Simulating a lost disk is safe only if the market has at least three replicas, and all are healthy. Undo the other faults, or add replicas first."
+    : undefined;
+}
+
+export const standaloneObstacle =
+  "A standalone market is one process, so no part of it can fail alone. Start a market without --standalone.";
+
 const spareReplicasText = (spare: number): string => {
   if (spare === 0) return "no other replica may fail meanwhile";
   return spare === 1 ? "one more replica may fail" : `${spare} more replicas may fail`;

@@ -159,7 +159,7 @@ export function App(props: AppProps): JSX.Element {
     })),
   });
   // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
-  const isForLearning = state.rights.lab || kinds.includes("open");
+  const isForLearning = state.rights.lab || isCourse || kinds.includes("open");
   const areas = [
     ...(isCourse ? [] : [area("Sell", allowedOfficeScreens(consoleScopes(state)), sellPath)]),
     area("Cluster", clusterScreens.filter(isOffered)),

@@ -71,7 +71,7 @@ function Problems(props: ScreenProps & ReplayModeProps & { readonly cluster: Obs
   );
 }
 
-/** Undefined unless the servers that report have all orders. Without a leader, each server has only its own. */
+/** The length of the longest reported log, or without a leader the sum of all logs. Undefined if a needed count is missing. */
 function totalOrders(cluster: ObservedCluster): number | undefined {
   const servers = [...cluster.processes, ...unknownProcesses(cluster)].filter(({ role }) => role === "order");
   const counts = cluster.processes.flatMap(({ role, orders = [] }) => (role === "order" ? orders : []));
@@ -95,7 +95,10 @@ function OrderStatistics({ state }: ScreenProps): JSX.Element {
       {figure("orders a second", shown(last?.ordersPerSecond, formatRate))}
       {hasTimes && figure("half answered within", shown(last?.p50Ms, formatDuration))}
       {hasTimes && figure("99 % within", shown(last?.p99Ms, formatDuration))}
-      {figure("orders in all", shown(state.cluster && totalOrders(state.cluster), formatInteger))}
+      {figure(
+        hasTimes || state.cluster?.isLeaderless ? "orders in all" : "orders in the longest reported log",
+        shown(state.cluster && totalOrders(state.cluster), formatInteger),
+      )}
     </dl>
   );
 }

@@ -6,7 +6,7 @@ import { processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type FaultRequest, faultCommandLines } from "../../model/faults.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
-import { describeFaultEffect, resolveProcessNames } from "../../model/majority.ts";
+import { describeFaultEffect, faultObstacle, resolveProcessNames } from "../../model/majority.ts";
 import {
   ActionButton,
   EmptyState,
@@ -46,7 +46,8 @@ function FaultControl(
     readonly children?: ComponentChildren;
   },
 ): JSX.Element {
-  const { state, actions, cluster, title, explanation, request, impossible, children } = props;
+  const { state, actions, cluster, title, explanation, request, children } = props;
+  const impossible = faultObstacle(cluster, request) ?? props.impossible;
   const id = `consequence-${title.toLowerCase().replaceAll(" ", "-")}`;
   return (
     <li class="fault">
@@ -64,7 +65,7 @@ function FaultControl(
       <p id={id} class="muted">
         {impossible ?? describeFaultEffect(cluster, request)}
       </p>
-      <ShellCommands lines={faultCommandLines(request, state)} />
+      {impossible === undefined && <ShellCommands lines={faultCommandLines(request, state)} />}
     </li>
   );
 }
@@ -162,7 +163,6 @@ function FaultControls(props: ScreenProps & { readonly cluster: ClusterStatus })
           title="Lose its disk"
           explanation="Kills an order replica and deletes all its data."
           request={{ verb: "lose-disk", name: isReplica ? (hit[0] ?? name) : name }}
-          impossible={isReplica ? undefined : "Choose a single order replica."}
         />
       </ul>
     </Section>

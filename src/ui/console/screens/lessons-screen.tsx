@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { LessonProgress } from "../../model/lesson-progress.ts";
+import { standaloneObstacle } from "../../model/majority.ts";
 import { useAsyncData } from "../../shared/market-data.ts";
 import { ActionButton, MissingPermission, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { type LessonText, lessonTexts } from "./lesson-texts.ts";
@@ -76,7 +77,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
           <ActionButton
             label="Do it"
             kind="danger"
-            disabled={!state.rights.lab || predicted === undefined}
+            disabled={!state.rights.lab || predicted === undefined || state.cluster?.standalone === true}
             run={run}
           />
         </div>
@@ -117,6 +118,7 @@ export function LessonsScreen(props: ScreenProps): JSX.Element {
   return (
     <div class="stack">
       <MissingPermission state={state} right="lab" text="Open another one that may break things" />
+      {state.cluster?.standalone && <p class="muted">{standaloneObstacle}</p>}
       {failure !== "" && <p class="failure">{failure}</p>}
       <div class="columns lessons">
         {lessonTexts.map((lesson, i) => (
