@@ -43,8 +43,10 @@ export function runRole<Role extends ProductionConfig["role"]>(
   role: Role,
   start: RoleStartFunction<Role>,
 ): void {
-  collectWhenIdle();
-  new SupervisedProcessHost(roleStarter(role, start));
+  const host = new SupervisedProcessHost(roleStarter(role, start));
+  const stopCollecting = collectWhenIdle();
+  // A collection would discard the code that the warm-up compiles.
+  host.onWarmUp = stopCollecting;
 }
 
 /**

@@ -130,7 +130,8 @@ export async function run(
   onDirectoryDeleted(directory, () =>
     stopWithError(up, `${directory} was deleted while Bazaar ran: stopping. Orders since then are lost.`),
   );
-  collectWhenIdle();
+  // A collection would discard the code that the warm-up compiles.
+  if (!flags["warm-up"]) collectWhenIdle();
   announceStart(up, system);
   for (const warning of course.warnings) warn(warning);
 

@@ -3,21 +3,21 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { longTest } from "../depth.test-support.ts";
 
-/** Runs ten periods in a process that has made 90 MiB of old objects, and keeps some of them. */
-async function afterPeriods({ keptShare = 0, isBusy = false }) {
+/** Runs twelve periods in a process that has made 90 MiB of old objects, and keeps some of them. */
+async function afterPeriods({ keptShare = 0, busyEvery = Infinity }) {
   const program = `
     import { runInNewContext } from "node:vm";
-    import { setImmediate, setTimeout } from "node:timers/promises";
+    import { setTimeout } from "node:timers/promises";
     import { getHeapStatistics } from "node:v8";
     import { collectWhenIdle } from "${import.meta.resolve("./idle-collection.ts")}";
     globalThis.objects = Array.from({ length: 2_000_000 }, (_, i) => ({ a: i, b: i, c: i }));
     objects.length *= ${keptShare};
     await setTimeout(1);
     let periods = 0;
-    const measure = performance.eventLoopUtilization;
-    performance.eventLoopUtilization = (since) => (since && periods++, measure(since));
-    collectWhenIdle(100);
-    while (periods < 10) await (${isBusy} ? setImmediate() : setTimeout(300));
+    // The real utilization would depend on the other programs of the machine.
+    performance.eventLoopUtilization = (since) => ({ utilization: since && ++periods % ${busyEvery} === 0 ? 1 : 0 });
+    collectWhenIdle(10);
+    while (periods < 12) await setTimeout(10);
     // Only the collection that stops the thread exposes this function.
     const isStopped = runInNewContext("typeof gc") === "function";
     console.log(JSON.stringify({ isStopped, isSmall: getHeapStatistics().total_physical_size < 2 ** 25 }));`;
@@ -31,7 +31,7 @@ longTest("an idle thread gives its garbage back", async () => {
   assert.deepEqual(await afterPeriods({}), { isStopped: true, isSmall: true });
 });
 
-longTest("a thread is not stopped if it is busy, or has many live objects", async () => {
-  for (const options of [{ isBusy: true }, { keptShare: 1 }])
+longTest("a thread is not stopped in short lulls, or if it has many live objects", async () => {
+  for (const options of [{ busyEvery: 5 }, { keptShare: 1 }])
     assert.deepEqual(await afterPeriods(options), { isStopped: false, isSmall: false });
 });

@@ -4,6 +4,9 @@
  *
  * Only a stop-the-world collection unmaps the free pages, and it takes about 3 ms for each MiB of live objects.
  * A long pause would delay an order, or cause an election. So an incremental collection first shows how much is live.
+ *
+ * The stop-the-world collection also discards the compiled code that refers to unused object shapes, which is most of a
+ * sale's. The thread is then as slow as after its start, so a short lull must not count as idleness.
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { measureMemory, runInNewContext } from "node:vm";
@@ -11,10 +14,11 @@ import { withoutWarnings } from "./without-warnings.ts";
 
 const mebibyte = 2 ** 20;
 
-/** A thread is idle if it has worked for less than this share of one period. */
+/** A thread is idle if it has worked for less than this share of a period, `idlePeriodsMin` times in a row. */
 const idleUtilizationMax = 0.05;
+const idlePeriodsMin = 5;
 /** Each thread picks a random period, so that the replicas do not pause together. */
-const periodMs = { min: 15_000, spread: 5_000 } as const;
+const periodMs = { min: 9_000, spread: 700 } as const;
 /** A heap that has changed by less since the last collection is not worth a pause. Shrinking counts too, because V8 keeps the freed pages mapped. */
 const changeBytesMin = 8 * mebibyte;
 /** A thread with more live objects gets no stop-the-world collection. */
@@ -48,9 +52,11 @@ export function collectWhenIdle(
 ): () => void {
   let periodStart = performance.eventLoopUtilization();
   let collectedBytes = 0;
+  let idlePeriods = 0;
   async function endPeriod(): Promise<void> {
     const isIdle = performance.eventLoopUtilization(periodStart).utilization < idleUtilizationMax;
-    if (isIdle && Math.abs(footprintBytes() - collectedBytes) >= changeBytesMin) {
+    idlePeriods = isIdle ? idlePeriods + 1 : 0;
+    if (idlePeriods >= idlePeriodsMin && Math.abs(footprintBytes() - collectedBytes) >= changeBytesMin) {
       await collectGarbage();
       collectedBytes = footprintBytes();
     }

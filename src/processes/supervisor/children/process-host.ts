@@ -77,6 +77,7 @@ export class SupervisedProcessHost implements ProcessHost {
   readonly #accessLog = new AccessLogBuffer(
     (lines, dropped) => new Promise((resolve) => this.#send({ kind: "requests", lines, dropped }, resolve)),
   );
+  onWarmUp: () => void = () => {};
   certificate: Certificate | undefined;
   repeatedCrash: Crash | undefined;
   tracesRequests = false;
@@ -285,6 +286,7 @@ export class SupervisedProcessHost implements ProcessHost {
   }
 
   async #setWarmUpRole(config: ProcessConfig | undefined): Promise<void> {
+    if (config !== undefined) this.onWarmUp();
     const earlier = this.#warmUpRole;
     this.#warmUpRole = config && startScratchRole((host) => this.#startRole(config, host));
     await Promise.all([this.#warmUpRole?.started, earlier?.stop()]);
