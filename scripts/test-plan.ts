@@ -35,7 +35,7 @@ const longUnitTests = [
   /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
   /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports|spreadsheets\/row-limit)\.test/,
   /^src\/api\/routes\/(customers\/erasure-law|orders\/redundant-patches|webhooks\/concurrent-delivery)\.test/,
-  /^src\/(cli\/restore\/|ui\/manual\/html-pages\.)/,
+  /^src\/(cli\/restore\/|lib\/threads\/idle-collection\.|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
   /^published\//,
   /^lab\/(check|cli|console|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,

@@ -73,12 +73,13 @@ export class Healer {
   }
 
   get status(): ScrubStatus {
-    const { status, isDue } = this.#owner.scrubber;
+    const { scrubber, state } = this.#owner;
+    const { status } = scrubber;
     const isDamaged = status.problem !== undefined;
     const requestedPosition = isDamaged ? status.position : this.#disputedPosition;
     return {
       ...status,
-      ...(isDue && this.#owner.state().mayScrub && { isDue }),
+      ...(state().mayScrub && scrubber.isDue && { isDue: true }),
       ...(requestedPosition !== undefined && { requestedPosition }),
       ...(this.#disputedPosition !== undefined && { disputedPosition: this.#disputedPosition }),
       ...(isDamaged && this.#wantsRebuild && { wantsRebuild: true }),
