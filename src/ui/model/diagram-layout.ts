@@ -59,13 +59,18 @@ export const columnCentrePercent = (i: number, count: number): number => ((i + 0
 
 type Box = ProcessIdentity & { readonly x: number };
 
-/** Returns the curve between two boxes, and the point on it for a label. */
-function curve(a: Box, b: Box): Pick<DiagramLink, "strip" | "path"> & { x: number; y: number } {
+/** Returns the curve between two boxes, and the point on it for a label, which is closer to `a` if `isNear`. */
+function curve(
+  a: Box,
+  b: Box,
+  isNear: boolean,
+): Pick<DiagramLink, "strip" | "path"> & { x: number; y: number } {
   const isLower = a.role === "order";
   if (isLower !== (b.role === "order")) {
     const [top, bottom] = isLower ? [b.x, a.x] : [a.x, b.x];
     const path = `M${top},0 C${top},50 ${bottom},50 ${bottom},100`;
-    return { strip: "between", path, x: 0.72 * a.x + 0.28 * b.x, y: isLower ? 62 : 38 };
+    const [share, y] = isNear ? [0.06, 19] : [0.28, 38];
+    return { strip: "between", path, x: a.x + share * (b.x - a.x), y: isLower ? 100 - y : y };
   }
   const [base, depth] = [isLower ? 0 : 100, Math.min(125, 1.6 * Math.abs(a.x - b.x)) * (isLower ? 1 : -1)];
   const path = `M${a.x},${base} C${a.x},${base + depth} ${b.x},${base + depth} ${b.x},${base}`;
@@ -104,7 +109,8 @@ export function layOutDiagram(
       .filter(([a, b]) => text !== "" && (one !== other || a.x < b.x))
       .sort((a, b) => span(a) - span(b) || b[0].x - a[0].x)
       .map(([a, b], i): DiagramLink => {
-        const { x, y, ...shape } = curve(a, b);
+        // A follower's link may cross the leader's, so their labels need different heights.
+        const { x, y, ...shape } = curve(a, b, one === "follower");
         const ends = [a.name, b.name] as const;
         const carriesEntries = text.includes("entries") && ends.some((name) => name === system.leader);
         const carriesOrders = carriesEntries || carries.includes("orders");

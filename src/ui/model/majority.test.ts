@@ -73,7 +73,14 @@ test("the console's prediction for a fault says whether orders will pause, stop 
     /^Orders pause .* no other replica may fail/,
   );
   assert.match(describeFaultEffect(makeClusterStatus(), kill("order-1")), /^Orders continue; no other/);
-  assert.match(describeFaultEffect(makeClusterStatus(), kill("followers")), /^Orders stop/);
+  assert.match(
+    describeFaultEffect(makeClusterStatus(), kill("followers")),
+    /^Orders stop until this is healed/,
+  );
+  assert.match(
+    describeFaultEffect(makeClusterStatus(), { ...kill("followers"), stayDown: false }),
+    /^Orders stop until the restart/,
+  );
   assert.match(describeFaultEffect(makeClusterStatus(), kill("frontends")), /^Clients cannot connect/);
   assert.match(describeFaultEffect(makeClusterStatus(), kill("catalog-1")), /^Orders continue; one more/);
   const isolate = { verb: "cut", a: "leader", b: "followers", oneWay: false } as const;

@@ -106,7 +106,9 @@ export function describeFaultEffect(cluster: ClusterStatus, request: FaultReques
   const then = clusterAfterFault(cluster, request);
   const { spare } = quorumStatusOf(then);
   const left = usesEmbeddedLog(cluster) ? "majority" : "order replica";
-  if (spare < 0) return `Orders stop until this is healed: no ${left} is left. Nothing is lost.`;
+  const restarts = request.verb === "kill" && !request.stayDown && quorumStatusOf(cluster).spare >= 0;
+  const end = restarts ? "the restart" : "this is healed";
+  if (spare < 0) return `Orders stop until ${end}: no ${left} is left. Nothing is lost.`;
   const isLost = (row: ProcessRow): boolean => row.life !== "ready";
   const frontends = then.processes.filter(({ role }) => role === "frontend");
   if (frontends.length > 0 && frontends.every(isLost))

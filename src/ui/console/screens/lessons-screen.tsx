@@ -83,7 +83,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
         </div>
       ) : (
         <div role="status">
-          <p class="reason">{isRight ? "You were right." : "It came differently."}</p>
+          <p class="reason">{isRight ? "You were right." : "It turned out differently."}</p>
           <p>{lesson.reason}</p>
           <ul class="seen">
             {ran.seen.map((step) => (
