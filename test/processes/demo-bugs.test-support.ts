@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { registerHooks, syncBuiltinESMExports } from "node:module";
+import { replaceCode } from "./replace-code.test-support.ts";
 
 const bugsByQuery: Readonly<Record<string, readonly [place: RegExp, replacement: string]>> = {
   // Bug: the front-end's cache ignores invalidations and pushed values.
@@ -31,9 +32,7 @@ const selectedBug = bugsByQuery[new URL(import.meta.url).search];
 
 function injectBug<Source>(url: unknown, source: Source): Source | string {
   if (selectedBug === undefined || !changedFiles.test(String(url))) return source;
-  return Buffer.from(source as string)
-    .toString()
-    .replace(...selectedBug);
+  return replaceCode(source as string, ...selectedBug);
 }
 
 registerHooks({

@@ -3,11 +3,12 @@
  * taken its units.
  */
 import { registerHooks } from "node:module";
+import { replaceCode } from "./replace-code.test-support.ts";
 
 /**
  * The place in the order code where the bug is inserted. The pattern matches both the sources and the built bundles.
  */
-const injectionPoint = /if \(side === "buy"\)\s+countPurchases\(/;
+const injectionPoint = /if \(side === "buy"\) countPurchases\(/;
 const injectedCode = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
 
 registerHooks({
@@ -16,9 +17,7 @@ registerHooks({
     if (!/\/orders\/place-order\.|\/bundles\//.test(url)) return loaded;
     return {
       ...loaded,
-      source: Buffer.from(loaded.source as Uint8Array)
-        .toString()
-        .replace(injectionPoint, injectedCode),
+      source: replaceCode(loaded.source as Uint8Array, injectionPoint, injectedCode),
     };
   },
 });
