@@ -71,9 +71,7 @@ const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
     "src/storage/a.ts → src/features/holds/a.ts",
     "src/api/http/a.ts → src/features/holds/a.ts",
   ],
-  "only the refund allocator uses inferred debts": [
-    "src/market/changes/a.ts → src/market/changes/inferred-debts/a.ts",
-  ],
+  "only the refund allocator uses inferred debts": ["src/market/money/a.ts → src/market/money/legacy/a.ts"],
   "servers do not use the client": ["src/market/a.ts → src/client/a.ts"],
   "processes do not import each other": ["src/processes/frontend/a.ts → src/processes/replica/a.ts"],
   "production code uses no test double": ["src/cli/a.ts → src/storage/doubles/a.ts"],

@@ -104,8 +104,8 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^(?!src\/features\/)/,
   ],
   "only the refund allocator uses inferred debts": [
-    /^(?!src\/market\/changes\/(refund-allocator\.ts$|inferred-debts\/))/,
-    /^(?!src\/market\/changes\/inferred-debts\/)/,
+    /^(?!src\/market\/money\/(refund-allocator\.ts$|legacy\/))/,
+    /^(?!src\/market\/money\/legacy\/)/,
   ],
   "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],

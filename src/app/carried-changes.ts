@@ -17,19 +17,19 @@ import type { returns } from "../features/orders/returns.ts";
 import { unitsWrittenOff } from "../features/orders/write-off.ts";
 import type { ValueOf } from "../lib/codec.ts";
 import type { OrderNumber, Position } from "../lib/units.ts";
-import type { BalanceStep } from "../market/changes/balances/order-balances.ts";
 import type { AnyChange, PersonalRow } from "../market/changes/change.ts";
+import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
+import { countUnits, hasReturnedUnits, unitsByLine } from "../market/changes/order-units.ts";
+import { erasedReference } from "../market/changes/shown-order.ts";
+import type { BalanceStep } from "../market/money/allocation/order-balances.ts";
 import {
   nextRefundId,
   refundableAmount,
   refundOfReturn,
   refundSteps,
-} from "../market/changes/order-amounts.ts";
-import type { orderCancelled, unitsReturned } from "../market/changes/order-changes.ts";
-import { countUnits, hasReturnedUnits, unitsByLine } from "../market/changes/order-units.ts";
-import { numbersOf } from "../market/changes/purchase.ts";
-import { RefundAllocator } from "../market/changes/refund-allocator.ts";
-import { erasedReference } from "../market/changes/shown-order.ts";
+} from "../market/money/order-amounts.ts";
+import { numbersOf } from "../market/money/purchase.ts";
+import { RefundAllocator } from "../market/money/refund-allocator.ts";
 import type { Market } from "../market/state/market.ts";
 import { hasOrder } from "../market/state/order-numbers.ts";
 import type { OneOf } from "../market/state/reply.ts";

@@ -100,25 +100,25 @@ const paymentMutants: MutantTable = {
   },
   "included-tax-charged": {
     rule: "a tax that is included in the price adds nothing",
-    file: "market/changes/balances/line-shares.ts",
+    file: "market/money/allocation/line-shares.ts",
     from: "included ? 0 : amountMinor",
     to: "amountMinor",
   },
   "discount-refunded": {
     rule: "a return refunds what was paid after discounts",
-    file: "market/changes/balances/line-shares.ts",
+    file: "market/money/allocation/line-shares.ts",
     from: "value - (discounts[i] ?? 0)",
     to: "value",
   },
   "cents-lost-in-spreading": {
     rule: "the lines' shares add up to the cent",
-    file: "market/changes/balances/line-shares.ts",
+    file: "market/money/allocation/line-shares.ts",
     from: "each.share++",
     to: "each.share",
   },
   "refund-paid-again": {
     rule: "a refund without goods lowers what is left to refund",
-    file: "market/changes/order-amounts.ts",
+    file: "market/money/order-amounts.ts",
     from: 'kind: "refund", refundId: ++lastId',
     to: 'kind: "refund", refundId: ++lastId, refundMinor: 0',
   },
@@ -130,7 +130,7 @@ const paymentMutants: MutantTable = {
   },
   "return-refunds-other-tax": {
     rule: "a return refunds the taxes of its own lines",
-    file: "market/changes/balances/order-balances.ts",
+    file: "market/money/allocation/order-balances.ts",
     from: "[values, debts, restOfPrices]",
     to: "[remainingAmountsByPart(this.parts)]",
   },
@@ -157,13 +157,13 @@ const paymentMutants: MutantTable = {
 const correctionMutants: MutantTable = {
   "correction-keeps-freed-money": {
     rule: "a correction refunds what later returns would have had more",
-    file: "market/changes/balances/kept-units.ts",
+    file: "market/money/allocation/kept-units.ts",
     from: "let due = returned;",
     to: "let due = 0;",
   },
   "reallocation-keeps-the-parts": {
     rule: "a refund that is allocated anew takes from its own part first",
-    file: "market/changes/balances/order-balances.ts",
+    file: "market/money/allocation/order-balances.ts",
     from: " && !step.reallocate",
     to: "",
   },

@@ -3,7 +3,7 @@
  * sort them out with its buyers and suppliers.
  */
 import { renderChanges } from "../../api/http/pages/render-change-page.ts";
-import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/orders-csv.ts";
+import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/exports/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { isoTime } from "../../lib/iso-time.ts";

@@ -3,7 +3,7 @@
  * directly. So the replica need not run, does no work if it does, and memory does not grow with the number of orders.
  */
 import { once } from "node:events";
-import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/orders-csv.ts";
+import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/exports/orders-csv.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { position } from "../../lib/units.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";

@@ -18,7 +18,7 @@ import {
   personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
-import { referenceDigest } from "../../market/changes/order-payment.ts";
+import { referenceDigest } from "../../market/money/order-payment.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import {

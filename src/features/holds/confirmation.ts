@@ -1,7 +1,7 @@
 /** Checks a confirmation against its hold, and builds the resulting order. */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
-import { grandTotal } from "../../market/changes/order-amounts.ts";
+import { grandTotal } from "../../market/money/order-amounts.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";

@@ -8,10 +8,10 @@
 import { optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { wasCorrectedTo } from "../../market/changes/order-payment.ts";
 import { type AnyCommand, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { Policy } from "../../market/core/policy.ts";
+import { wasCorrectedTo } from "../../market/money/order-payment.ts";
 import { changeHasKey } from "../../market/state/changes-page.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { type AnyRefusal, asTransient, refusal, reply } from "../../market/state/reply.ts";

@@ -6,10 +6,10 @@
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { orderChanged, orderRefunded, refundReversed } from "../../market/changes/event-changes.ts";
-import { markOf, refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
+import { markOf, refundableAmount, refundSteps } from "../../market/money/order-amounts.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
 import { eventsOfKind, type OrderEvent, refundTarget } from "../../market/tables/order-events.ts";

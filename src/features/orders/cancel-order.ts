@@ -9,9 +9,9 @@
 
 import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { refundableAmount, refundSteps } from "../../market/changes/order-amounts.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
 import { remainingCommittedParts, unitsByLine } from "../../market/changes/order-units.ts";
+import { refundableAmount, refundSteps } from "../../market/money/order-amounts.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";

@@ -4,17 +4,17 @@
  */
 import { choice, constant, flag, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import type { BalanceStep } from "../../market/changes/balances/order-balances.ts";
 import { refundCorrected } from "../../market/changes/event-changes.ts";
+import { affectsNoItems, command } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import type { BalanceStep } from "../../market/money/allocation/order-balances.ts";
 import {
   nextRefundId,
   type RefundStep,
   refundableAmount,
   refundSteps,
-} from "../../market/changes/order-amounts.ts";
-import { RefundAllocator } from "../../market/changes/refund-allocator.ts";
-import { affectsNoItems, command } from "../../market/core/command.ts";
-import type { Feature } from "../../market/core/feature.ts";
+} from "../../market/money/order-amounts.ts";
+import { RefundAllocator } from "../../market/money/refund-allocator.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { loadOrderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
 import { type RefundTarget, refundableParts, refundTarget } from "../../market/tables/order-events.ts";

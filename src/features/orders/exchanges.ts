@@ -5,13 +5,13 @@
 
 import { constant, optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { grandTotal } from "../../market/changes/order-amounts.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
-import { currentReference, isErased } from "../../market/changes/order-payment.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
+import { grandTotal } from "../../market/money/order-amounts.ts";
+import { currentReference, isErased } from "../../market/money/order-payment.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";

@@ -5,10 +5,10 @@
 
 import type { CodecValue, RecordOf } from "../../lib/codec.ts";
 import { flag, list, optional, record, varint } from "../../lib/codec.ts";
-import { allocateNext } from "../../market/changes/order-amounts.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { describeReference, itemReference } from "../../market/items/item-reference.ts";
 import { locationName, perLocationListCodec } from "../../market/items/item-stock.ts";
+import { allocateNext } from "../../market/money/order-amounts.ts";
 import { defineRuleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";

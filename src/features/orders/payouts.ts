@@ -11,6 +11,8 @@ import {
   payoutRecorded,
   purchaseSettled,
 } from "../../market/changes/event-changes.ts";
+import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
 import {
   chargedAmount,
   currentDigest,
@@ -19,7 +21,7 @@ import {
   isErased,
   paymentWay,
   referenceDigest,
-} from "../../market/changes/order-payment.ts";
+} from "../../market/money/order-payment.ts";
 import {
   latestOutcome,
   linkedOrders,
@@ -27,9 +29,7 @@ import {
   purchaseOrdersMax,
   purchaseVersion,
   sharersMax,
-} from "../../market/changes/purchase.ts";
-import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
-import type { Feature } from "../../market/core/feature.ts";
+} from "../../market/money/purchase.ts";
 import { hasOrder } from "../../market/state/order-numbers.ts";
 import { refusal } from "../../market/state/reply.ts";
 import {

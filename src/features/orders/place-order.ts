@@ -5,11 +5,11 @@
 
 import { present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
-import { adjustmentsProblem } from "../../market/changes/order-amounts.ts";
 import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
+import { adjustmentsProblem } from "../../market/money/order-amounts.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";

@@ -6,8 +6,6 @@
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { ItemId, OrderNumber } from "../../lib/units.ts";
-import { sum } from "../../market/changes/balances/line-shares.ts";
-import { amountsOfReturn, markOf, refundableAmount } from "../../market/changes/order-amounts.ts";
 import { unitsReturned, withLaterChanges } from "../../market/changes/order-changes.ts";
 import {
   committedParts,
@@ -20,6 +18,8 @@ import {
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation, locationName } from "../../market/items/item-stock.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
+import { amountsOfReturn, markOf, refundableAmount } from "../../market/money/order-amounts.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";

@@ -5,6 +5,7 @@
 
 import { list, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { markOf } from "../money/order-amounts.ts";
 import {
   eventFields,
   type OrderEvent,
@@ -15,7 +16,6 @@ import {
 import { withCommittedUnits } from "../tables/order-line.ts";
 import { metadataForApi } from "../values/metadata.ts";
 import { change, type JournalRow, type RenderedChange } from "./change.ts";
-import { markOf } from "./order-amounts.ts";
 import { amountForFeed, fulfillmentForApi, refundReference } from "./shown-order.ts";
 
 function renderEvent(name: string, number: number, fields: object): RenderedChange {

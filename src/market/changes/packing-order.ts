@@ -3,11 +3,11 @@
  * an amount of money.
  */
 import { defaultLocation } from "../items/item-stock.ts";
+import { amountsPaidPerLine } from "../money/allocation/line-shares.ts";
+import { grandTotal, refundableAmount } from "../money/order-amounts.ts";
 import type { OrderLine } from "../tables/order-line.ts";
 import type { OrderHistory } from "../tables/rows.ts";
 import { metadataForApi } from "../values/metadata.ts";
-import { amountsPaidPerLine } from "./balances/line-shares.ts";
-import { grandTotal, refundableAmount } from "./order-amounts.ts";
 import { revisionForApi } from "./order-revision.ts";
 import { committedParts, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
 import { currentMetadata, fulfillmentsForApi, lineUnitsForApi } from "./shown-order.ts";

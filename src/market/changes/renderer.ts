@@ -15,11 +15,11 @@ import {
 import { requiresShipping } from "../items/item-table.ts";
 import { type StoredTerms, stricterTerms } from "../items/item-terms.ts";
 import { termKindOf } from "../items/term-declarations.ts";
+import { currentReference } from "../money/order-payment.ts";
 import type { OrderLine } from "../tables/order-line.ts";
 import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
 import { formatMinorUnits } from "../values/money.ts";
 import { createLinesSerializer } from "./lines-json.ts";
-import { currentReference } from "./order-payment.ts";
 import { historyForApi, lineUnitsForApi } from "./shown-order.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "customer" | "at"> & {

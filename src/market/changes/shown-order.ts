@@ -1,14 +1,14 @@
 /** Builds an order's optional JSON fields, which come from its details and later changes. Undefined fields are omitted. */
 
+import type { BalanceStep } from "../money/allocation/order-balances.ts";
+import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
+import { currentReference, statedWay } from "../money/order-payment.ts";
+import { withBreakdowns } from "../money/refund-breakdown.ts";
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
 import { type Metadata, metadataForApi } from "../values/metadata.ts";
-import type { BalanceStep } from "./balances/order-balances.ts";
-import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "./order-amounts.ts";
-import { currentReference, statedWay } from "./order-payment.ts";
 import { revisionForApi } from "./order-revision.ts";
 import { countUnits, fulfillmentStateOf, unitsByLine } from "./order-units.ts";
-import { withBreakdowns } from "./refund-breakdown.ts";
 
 const toIsoTime = (at: number): string => new Date(at).toISOString();
 const undefinedIfEmpty = <T>(all: readonly T[]): readonly T[] | undefined =>

@@ -4,7 +4,7 @@
  * provider's statements.
  */
 import { type CodecValue, record } from "../../lib/codec.ts";
-import { grandTotal } from "../changes/order-amounts.ts";
+import { grandTotal } from "../money/order-amounts.ts";
 import type { Mutable, OrderRow } from "../tables/rows.ts";
 import { addExact, exactSum } from "./exact-sum.ts";
 

@@ -9,7 +9,7 @@ import {
   string,
   varint,
 } from "../../lib/codec.ts";
-import { type TaxIdentity, taxKey } from "../changes/balances/payment-parts.ts";
+import { type TaxIdentity, taxKey } from "../money/allocation/payment-parts.ts";
 import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
 /** These totals are apart from the taxes' own, because a front-end of version 0.5 cannot decode them. */

@@ -6,7 +6,7 @@ import { goods, idempotencyKeyId, named, order, Shop } from "../../app/fixture.t
 import { type Command, latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { logIndex, orderNumber, term } from "../../lib/units.ts";
-import { referenceDigest } from "../../market/changes/order-payment.ts";
+import { referenceDigest } from "../../market/money/order-payment.ts";
 import { paymentFinder } from "./indexes/payment-index.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { orderChangesLoader } from "./tables/tables.ts";

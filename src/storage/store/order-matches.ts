@@ -3,10 +3,10 @@
  * these checks make the final decision.
  */
 
-import { currentDigest, currentReference, referenceDigest } from "../../market/changes/order-payment.ts";
 import { fulfillmentStateOf, unitsByLine } from "../../market/changes/order-units.ts";
-import { isUnsettled, owedAmount } from "../../market/changes/purchase.ts";
 import { currentMetadata, currentTracking } from "../../market/changes/shown-order.ts";
+import { currentDigest, currentReference, referenceDigest } from "../../market/money/order-payment.ts";
+import { isUnsettled, owedAmount } from "../../market/money/purchase.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { OrderHistory, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";

@@ -9,8 +9,8 @@ import {
   lineAmounts,
   splitByWeight,
   sum,
-} from "../../market/changes/balances/line-shares.ts";
-import { paymentParts, taxesOf, taxKey } from "../../market/changes/balances/payment-parts.ts";
+} from "../../market/money/allocation/line-shares.ts";
+import { paymentParts, taxesOf, taxKey } from "../../market/money/allocation/payment-parts.ts";
 import type { FormValues } from "./form-values.ts";
 import { type Api, type Office, type Order, type SendRequest, withQuery } from "./office.ts";
 import {

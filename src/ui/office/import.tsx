@@ -3,7 +3,7 @@
  */
 import type { JSX, TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { sum } from "../../market/changes/balances/line-shares.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
 import { userFacingErrorMessage } from "../model/error-message.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { useAsyncData } from "../shared/market-data.ts";

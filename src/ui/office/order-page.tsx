@@ -1,6 +1,6 @@
 /** The page of one order: its lines, its history, and actions such as return, exchange, refund and cancel. */
 import type { JSX } from "preact";
-import { sum } from "../../market/changes/balances/line-shares.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";

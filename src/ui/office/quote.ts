@@ -2,7 +2,7 @@
  * Computes the shipping, discounts and taxes of an order that staff enter by hand. Each tax is recorded per order line,
  * so that a later return refunds exactly the tax of the returned units.
  */
-import { splitByWeight, sum } from "../../market/changes/balances/line-shares.ts";
+import { splitByWeight, sum } from "../../market/money/allocation/line-shares.ts";
 import { parseMinorUnits, plural } from "../shared/format.ts";
 import type { Api } from "../shared/market-data.ts";
 import { type FormValues, parseAmountField, pickedFromForm } from "./form-values.ts";

@@ -1,6 +1,6 @@
 /** Lays out an order's payment, a refund, and a period's payments as rows that add up from top to bottom. */
-import { sum } from "../../market/changes/balances/line-shares.ts";
-import type { TaxIdentity } from "../../market/changes/balances/payment-parts.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
+import type { TaxIdentity } from "../../market/money/allocation/payment-parts.ts";
 import type { Api } from "./office.ts";
 
 /** A `total` is the sum of the plain rows above it. A `detail` explains the total above it, and adds nothing. */

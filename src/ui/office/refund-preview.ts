@@ -5,8 +5,8 @@ import {
   amountsPaidPerLine,
   type PricedLines,
   sum,
-} from "../../market/changes/balances/line-shares.ts";
-import { paymentParts } from "../../market/changes/balances/payment-parts.ts";
+} from "../../market/money/allocation/line-shares.ts";
+import { paymentParts } from "../../market/money/allocation/payment-parts.ts";
 import { integritySince } from "../../market/versions.ts";
 import type { Api, Office, Order } from "./office.ts";
 

@@ -1,6 +1,6 @@
 /** The dialogs that take units back: a return and a cancellation. The exchange dialog reuses the return's fields. */
 import type { JSX } from "preact";
-import { sum } from "../../market/changes/balances/line-shares.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import {
   type FormValues,

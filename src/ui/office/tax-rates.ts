@@ -2,13 +2,13 @@
  * Finds the rates of the taxes that a market has recorded. Bazaar stores only their labels and amounts, so a rate is
  * what fits those. Where that is in doubt, the rate stays empty, and the form asks for it.
  */
-import { type PricedLines, sum } from "../../market/changes/balances/line-shares.ts";
+import { type PricedLines, sum } from "../../market/money/allocation/line-shares.ts";
 import {
   type PaymentPart,
   paymentParts,
   taxesOf,
   taxKey,
-} from "../../market/changes/balances/payment-parts.ts";
+} from "../../market/money/allocation/payment-parts.ts";
 import type { Api } from "./office.ts";
 import type { TaxChoice } from "./quote.ts";
 

@@ -2,9 +2,9 @@
 import { named } from "../../../src/app/fixture.test-support.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { type OrderNumber, orderNumber } from "../../../src/lib/units.ts";
-import { referenceDigest } from "../../../src/market/changes/order-payment.ts";
 import { revisionsOf } from "../../../src/market/changes/order-revision.ts";
-import { linkedOrders, purchaseVersion } from "../../../src/market/changes/purchase.ts";
+import { referenceDigest } from "../../../src/market/money/order-payment.ts";
+import { linkedOrders, purchaseVersion } from "../../../src/market/money/purchase.ts";
 import type { HistoryWriter } from "./history-writer.test-support.ts";
 
 type Step = (shop: HistoryWriter, order: OrderNumber) => unknown;

@@ -13,7 +13,7 @@ import {
   orderReply,
   pickedParts,
   returnInFeed,
-} from "../orders/schemas.ts";
+} from "../orders/fields/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
 import { readOrderHistory } from "./order-history.ts";

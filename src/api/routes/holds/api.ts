@@ -36,9 +36,9 @@ import { freshnessParameters } from "../../http/schemas/url.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { quantityErrorFields } from "../items/refusals.ts";
-import { orderCounter } from "../orders/api.ts";
-import { buildWriteOffField, restockField } from "../orders/restock.ts";
-import { placedOrderReply } from "../orders/schemas.ts";
+import { buildWriteOffField, restockField } from "../orders/fields/restock.ts";
+import { placedOrderReply } from "../orders/fields/schemas.ts";
+import { orderCounter } from "../orders/placing/place-order.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import {
   buyerHoldSecondsMax,

@@ -24,7 +24,14 @@ import {
 } from "../../http/schemas/reader.ts";
 import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
 import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
-import { adjustmentsField, metadataChangeField, metadataField } from "../orders/detail-fields.ts";
+import { adjustmentsField, metadataChangeField, metadataField } from "../orders/fields/detail-fields.ts";
+import { restockField } from "../orders/fields/restock.ts";
+import {
+  metadataReply,
+  purchaseOptionalFields,
+  purchaseRequiredFields,
+  secret,
+} from "../orders/fields/schemas.ts";
 import {
   lineList,
   linesSchema,
@@ -32,9 +39,7 @@ import {
   orderSchemas,
   readLines,
   readOrder,
-} from "../orders/order-body.ts";
-import { restockField } from "../orders/restock.ts";
-import { metadataReply, purchaseOptionalFields, purchaseRequiredFields, secret } from "../orders/schemas.ts";
+} from "../orders/placing/order-body.ts";
 import { ticketField } from "../waiting-room/ticket.ts";
 
 export const holdIdPathParameter: PathParameter<Hash128> = {

@@ -7,7 +7,7 @@ import { paymentDigest, paymentRefusalCause } from "../../../features/holds/paym
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
-import { isErased, wasCorrectedTo } from "../../../market/changes/order-payment.ts";
+import { isErased, wasCorrectedTo } from "../../../market/money/order-payment.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { connectorsSince, salesSince } from "../../../market/versions.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";

@@ -7,7 +7,6 @@ import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
-import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
 import { getWriteOutcomeCounts } from "../../http/request/metrics.ts";
 import { replySchemasByMediaType, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -15,27 +14,27 @@ import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
-import { debtWarning } from "./debt-warning.ts";
-import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
-import { exportOrders, orderExportParameters, orderExportProblem } from "./export-orders.ts";
-import { createFailedOrderReporter } from "./failed-order-events.ts";
-import { orderChangeFields, preconditionOf, preconditionRefusals } from "./if-revision.ts";
-import { misallocationWarnings } from "./misallocation-warnings.ts";
-import { batchBody, orderBody } from "./order-body.ts";
-import { OrderLists, orderFilters } from "./order-lists.ts";
-import { lookUpOrder } from "./order-reads.ts";
-import { placeBatch } from "./place-batch.ts";
-import { ordersProblem, orderTraits } from "./place-order.ts";
+import { exportOrders, orderExportParameters, orderExportProblem } from "./exports/export-orders.ts";
+import { orderChangeFields, preconditionOf, preconditionRefusals } from "./fields/if-revision.ts";
+import { buildWriteOffField, restockField } from "./fields/restock.ts";
+import { paidElsewhereFields } from "./fields/return-fields.ts";
+import {
+  orderEventSchemas,
+  orderPathParameter,
+  orderReply,
+  placedOrderReply,
+  secret,
+} from "./fields/schemas.ts";
+import { createFailedOrderReporter } from "./placing/failed-order-events.ts";
+import { batchBody, orderBody } from "./placing/order-body.ts";
+import { placeBatch } from "./placing/place-batch.ts";
+import { orderCounter, ordersProblem, orderTraits } from "./placing/place-order.ts";
+import { OrderLists, orderFilters } from "./reading/order-lists.ts";
+import { lookUpOrder } from "./reading/order-reads.ts";
+import { debtWarning } from "./refunds/debt-warning.ts";
+import { dryRunQuery, submitOrDryRun } from "./refunds/dry-run.ts";
+import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
-import { buildWriteOffField, restockField } from "./restock.ts";
-import { paidElsewhereFields } from "./return-fields.ts";
-import { orderEventSchemas, orderPathParameter, orderReply, placedOrderReply, secret } from "./schemas.ts";
-
-export const orderCounter: WriteCounterDefinition = {
-  name: "bazaar_orders_total",
-  help: "Answered orders by outcome. Each order of a batch counts, and so does the confirmation of a hold.",
-  done: "placed",
-};
 
 const sellOrderDocsNote = "An order of type `sell` may need the token: `--guard-sells`.";
 

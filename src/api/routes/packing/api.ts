@@ -37,10 +37,10 @@ import { fileRefusedError } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { notImportedProblem } from "../imports/import-submission.ts";
 import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
-import { fulfillmentRoutes } from "../orders/fulfillments-api.ts";
-import { parcelAtLocation } from "../orders/parcel-at-location.ts";
-import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/schemas.ts";
-import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/unshipped-orders.ts";
+import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
+import { fulfillmentRoutes } from "../orders/shipping/fulfillments-api.ts";
+import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
+import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/shipping/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
 import { parcelRowsMax } from "./parcel-file.ts";
 

@@ -12,9 +12,9 @@ import {
 } from "../../../features/orders/fulfillments.ts";
 import { hasDuplicateLine } from "../../../features/orders/returns.ts";
 import { type OrderNumber, position } from "../../../lib/units.ts";
-import { sum } from "../../../market/changes/balances/line-shares.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { currentTracking } from "../../../market/changes/shown-order.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { eventsOfKind, type LineQuantities, type OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
@@ -30,7 +30,7 @@ import { fileRefusedProblem } from "../imports/import-items.ts";
 import { ImportLocations } from "../imports/import-locations.ts";
 import { submitWithRequestId } from "../imports/import-submission.ts";
 import { importLimits } from "../imports/limits.ts";
-import { parcelAtLocation } from "../orders/parcel-at-location.ts";
+import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
 import {
   hasOtherParcel,
   isRecorded,

@@ -3,11 +3,11 @@
  * a row leaves open is taken from the pick list, because that is what the packers had in their hands.
  */
 import { activeFulfillments, parcelsWithTracking } from "../../../features/orders/fulfillments.ts";
-import { sum } from "../../../market/changes/balances/line-shares.ts";
 import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { unitsTakenByLine } from "../../../market/changes/parcel-parts.ts";
 import { currentTracking } from "../../../market/changes/shown-order.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
 import {
   eventsOfKind,
   type LineQuantities,
@@ -18,7 +18,7 @@ import { sliceSourceLocations } from "../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
-import { readUnshippedOrders, StockPicker } from "../orders/unshipped-orders.ts";
+import { readUnshippedOrders, StockPicker } from "../orders/shipping/unshipped-orders.ts";
 import type { ParcelRow } from "./parcel-file.ts";
 import { partsOfRow } from "./parts-of-row.ts";
 

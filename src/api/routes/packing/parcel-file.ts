@@ -18,7 +18,7 @@ import { YesNoColumnDetector } from "../../spreadsheets/columns/yes-no-columns.t
 import { dataRecords, recordProblem, yieldPoint } from "../../spreadsheets/data-records.ts";
 import { findTable, type TableKind, unreadSheetWarnings } from "../../spreadsheets/found-table.ts";
 import { findHeadingRow, type HeadingRow } from "../../spreadsheets/heading-row.ts";
-import { lineUnitsFields } from "../orders/return-fields.ts";
+import { lineUnitsFields } from "../orders/fields/return-fields.ts";
 import {
   candidateColumns,
   chooseParcelColumns,

@@ -1,7 +1,7 @@
 /** The HTTP routes for a purchase, which is an order with all its exchanges: its figures, payments and outcomes. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
-import { numbersOf, type PurchaseOrders } from "../../../market/changes/purchase.ts";
+import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
 import { connectorsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -13,8 +13,8 @@ import { orderNotFound, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { data, integer, page, reply, string } from "../../http/schemas/replies.ts";
-import { orderChangeCounter, orderRouteOptions } from "../orders/amendments-api.ts";
-import { orderPathParameter } from "../orders/schemas.ts";
+import { orderPathParameter } from "../orders/fields/schemas.ts";
+import { orderChangeCounter, orderRouteOptions } from "../orders/refunds/amendments-api.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
 import { readPurchase, readSharers } from "./read-purchase.ts";
 import { outcomeBody, paidField, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";

@@ -1,5 +1,5 @@
 /** `GET /purchases`: the purchases whose money needs staff. A replica finds candidates, and each is checked as a whole. */
-import { isUnsettled, linkedOrders } from "../../../market/changes/purchase.ts";
+import { isUnsettled, linkedOrders } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -12,7 +12,7 @@ import { rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
-import { orderConditions, toOrderSelection } from "../orders/order-conditions.ts";
+import { orderConditions, toOrderSelection } from "../orders/reading/order-conditions.ts";
 import { readPurchase, readSharers } from "./read-purchase.ts";
 import { purchaseForApi } from "./shown-purchase.ts";
 

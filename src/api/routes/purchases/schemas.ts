@@ -1,5 +1,5 @@
 /** The requests and replies of the routes for purchases. */
-import { purchaseOrdersMax, sharersMax } from "../../../market/changes/purchase.ts";
+import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
 import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
 import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
@@ -13,7 +13,7 @@ import {
   stringEnum,
   timestamp,
 } from "../../http/schemas/replies.ts";
-import { orderChangeFields } from "../orders/if-revision.ts";
+import { orderChangeFields } from "../orders/fields/if-revision.ts";
 
 export const needReasons = [
   "failed",

@@ -2,16 +2,17 @@
 
 import { present } from "../../../lib/assert.ts";
 import type { Position } from "../../../lib/units.ts";
-import { sum } from "../../../market/changes/balances/line-shares.ts";
-import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/changes/order-amounts.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import { payoutNote } from "../../../market/changes/shown-order.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
+import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/money/order-amounts.ts";
 import {
   chargedAmount,
   currentReference,
   droppedSharerOf,
   paymentWay,
   statedWay,
-} from "../../../market/changes/order-payment.ts";
+} from "../../../market/money/order-payment.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -22,8 +23,7 @@ import {
   parentOf,
   purchaseVersion,
   sharersMax,
-} from "../../../market/changes/purchase.ts";
-import { payoutNote } from "../../../market/changes/shown-order.ts";
+} from "../../../market/money/purchase.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { referencesOf } from "./read-purchase.ts";

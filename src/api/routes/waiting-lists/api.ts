@@ -49,7 +49,7 @@ import { randomId } from "../../http/writes/random-id.ts";
 import { type HoldLimits, longestHoldSeconds, readHoldLimits } from "../holds/limits.ts";
 import { expiresInField, holdIdPathParameter, holdReply } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
-import { secret } from "../orders/schemas.ts";
+import { secret } from "../orders/fields/schemas.ts";
 import { offersReply, operatorRoutes, waitingListCounter } from "./operator-routes.ts";
 
 const entryFields = object("an entry", {

@@ -2,8 +2,8 @@
 
 import { ByteReader } from "../../../lib/bytes.ts";
 import type { OrderNumber, Position } from "../../../lib/units.ts";
-import { currentDigest, currentReference, paymentWay } from "../../../market/changes/order-payment.ts";
-import { numbersOf, parentOf } from "../../../market/changes/purchase.ts";
+import { currentDigest, currentReference, paymentWay } from "../../../market/money/order-payment.ts";
+import { numbersOf, parentOf } from "../../../market/money/purchase.ts";
 import { type OrderState, orderStateRow } from "../../../market/tables/rows.ts";
 import type { OrdersPage } from "../../store/port.ts";
 import { readPurchase } from "./later-changes.ts";

@@ -18,7 +18,7 @@ import { type JournalChange, schema } from "../../../app/schema.ts";
 import { type OrderNumber, type Position, position } from "../../../lib/units.ts";
 import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import { collectPurchase } from "../../../market/changes/purchase.ts";
+import { collectPurchase } from "../../../market/money/purchase.ts";
 import { hasOrder } from "../../../market/state/order-numbers.ts";
 import { findLocation, type Location } from "../../../market/stock/locations.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";

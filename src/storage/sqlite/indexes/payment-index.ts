@@ -3,7 +3,7 @@
  * which the sorted runs cannot take, because their order numbers must ascend. A checkout writes nothing to it.
  */
 import type Database from "better-sqlite3";
-import { referenceDigest } from "../../../market/changes/order-payment.ts";
+import { referenceDigest } from "../../../market/money/order-payment.ts";
 import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import { refundFinder } from "./refund-finder.ts";
 

@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bodyWithLines, shopFor } from "../../../../processes/frontend/testing/shop.test-support.ts";
+
+test("the sales report and the payments export count each payment and refund on its own date, and an exchange at its net amount", async (t) => {
+  const { world, add, ok } = await shopFor(t);
+  const day = (date: number): string => `2027-03-0${date}T00:00:00.000Z`;
+  const exported = async (date: number): Promise<readonly string[]> => {
+    const reply = await fetch(
+      `${world.url}/orders?format=csv&payments=true&since=${day(date)}&until=${day(date + 1)}`,
+    );
+    return (await reply.text())
+      .replaceAll(`${day(date)},`, "")
+      .split("\r\n")
+      .slice(1, -1);
+  };
+  world.market.wallClock = Date.parse(day(1));
+  await add("Hoodie", { quantity: 9, priceMinor: 2500 });
+  await add("Cap", { quantity: 9, priceMinor: 1000 });
+  const adjustments = [
+    { kind: "discount", amountMinor: -2000 },
+    { kind: "shipping", amountMinor: 490 },
+    { kind: "fee", amountMinor: 10 },
+    { kind: "tax", amountMinor: 400 },
+    { kind: "tax", amountMinor: 33, included: true },
+  ];
+  await ok("POST /orders", { ...bodyWithLines({ Hoodie: 4 }), adjustments });
+  world.market.wallClock = Date.parse(day(2));
+  const one = [{ line: 0, quantity: 1 }];
+  await ok("POST /orders/0/return", { lines: one });
+  await ok("POST /orders/0/refunds", { refundMinor: 5, of: "fee", reference: "=1" });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Hoodie: 1 }) });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Cap: 1 }) });
+  world.market.wallClock = Date.parse(day(3));
+  for (const number of [0, 1, 2]) await ok(`POST /orders/${number}/cancel`);
+
+  assert.partialDeepStrictEqual(await ok("GET /reports/sales?from=2027-03-01&to=2027-03-03"), {
+    total: { revenueMinor: 0, paidMinor: 9300, netMinor: 0 },
+    periods: [
+      {
+        discountMinor: -2000,
+        shippingMinor: 490,
+        feeMinor: 10,
+        taxMinor: 400,
+        includedTaxMinor: 33,
+        paidMinor: 8900,
+        refundedMinor: 0,
+      },
+      { paidMinor: 400, refundedMinor: 3205, netMinor: -2805 },
+      { paidMinor: 0, refundedMinor: 6095 },
+    ],
+  });
+  assert.deepEqual(await exported(1), ["0,payment,89,100,-20,4.9,0.1,4,0.33,0,USD,,,,"]);
+  assert.deepEqual(await exported(2), [
+    "0,return,-21,,,,,,,,USD,,,,",
+    "0,refund,-0.05,,,,,,,,USD,,'=1,,-0.05",
+    "1,exchange,4,25,0,0,0,0,0,-21,USD,,,,",
+    "2,exchange,-11,10,0,0,0,0,0,-21,USD,,,,",
+  ]);
+  assert.deepEqual(
+    (await exported(3)).map((row) => row.split(",")[2]),
+    ["-25.95", "-25", "-10"],
+  );
+  assert.deepEqual(await exported(4), []);
+});

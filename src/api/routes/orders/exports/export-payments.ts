@@ -1,0 +1,212 @@
+/**
+ * Exports the payments and refunds of orders as CSV, one row for each with its own time. The file serves to reconcile
+ * with a payment provider's statement, or to add up taxes.
+ */
+
+import { refundReference } from "../../../../market/changes/shown-order.ts";
+import { sum } from "../../../../market/money/allocation/line-shares.ts";
+import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
+import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
+import { currentReference, statedWay } from "../../../../market/money/order-payment.ts";
+import {
+  type RefundBreakdown,
+  withBreakdowns,
+  withRefundedTaxes,
+} from "../../../../market/money/refund-breakdown.ts";
+import type { OrderState } from "../../../../market/tables/rows.ts";
+import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
+import type { Cell, CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
+
+interface Payment {
+  readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
+  readonly at: number;
+  /**
+   * The factor that converts the amounts to money received by the shop. It is 1 for payments. It is -1 for refunds and
+   * their reversals, whose amounts are stored as money paid to the buyer.
+   */
+  readonly sign: 1 | -1;
+  readonly totalMinor: number;
+  /** In an exchange, the part of the total that was paid with the credit for the returned goods, and not with money. */
+  readonly creditMinor: number;
+  readonly breakdown: Omit<RefundBreakdown, "taxes">;
+  readonly taxes: readonly TaxWithBase[];
+  readonly refundReference?: string | undefined;
+  readonly isPaidElsewhere?: boolean | undefined;
+}
+
+/** Finds the new orders of these orders' exchanges, except those that a restore has dropped. */
+async function findCreditedOrders(
+  reads: TableReads,
+  orders: readonly OrderState[],
+): Promise<ReadonlySet<number>> {
+  const [loaded, credited] = [new Set(orders.map(({ order }) => order.number)), new Set<number>()];
+  for (const { exchangedFor: number } of orders.flatMap(({ returns = [] }) => returns))
+    if (number !== undefined && (loaded.has(number) || (await reads.order(number)))) credited.add(number);
+  return credited;
+}
+
+/** As in the sales report, a return is a credit only if an order has received it. */
+function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): Iterable<Payment> {
+  const { order } = state;
+  if (order.side !== "buy") return;
+  const { exchange, adjustments = [] } = order.details ?? {};
+  const amountOf = (kind: string): number =>
+    sum(adjustments.map((each) => (each.kind === kind ? each.amountMinor : 0)));
+  yield {
+    kind: exchange === undefined ? "payment" : "exchange",
+    at: order.at,
+    sign: 1,
+    totalMinor: grandTotal(order),
+    creditMinor: exchange?.creditMinor ?? 0,
+    breakdown: {
+      goodsMinor: order.totalMinor,
+      discountMinor: amountOf("discount"),
+      shippingMinor: amountOf("shipping"),
+      feeMinor: amountOf("fee"),
+    },
+    taxes: collectedTaxes(order),
+    isPaidElsewhere: statedWay(state) === "elsewhere",
+  };
+  const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
+  for (const {
+    kind,
+    at,
+    refundMinor,
+    breakdown,
+    taxes,
+    exchangedFor = -1,
+    texts,
+    isPaidElsewhere,
+  } of refunds)
+    yield {
+      kind: credited.has(exchangedFor) ? "exchange-return" : kind,
+      at,
+      sign: -1,
+      totalMinor: refundMinor,
+      creditMinor: credited.has(exchangedFor) ? refundMinor : 0,
+      breakdown,
+      taxes,
+      refundReference: refundReference(texts),
+      isPaidElsewhere,
+    };
+}
+
+/** One layout of the payments export. */
+interface PaymentsLayout {
+  /** The CSV columns between `kind` and `currency`. */
+  readonly headings: string;
+  /** The columns after `customer`. Programs may find the others by their position. */
+  readonly lastHeadings?: readonly string[];
+  /**
+   * Returns the cells of a payment's rows, for `headings` and then `lastHeadings`. Cells that are numbers are amounts in
+   * the currency's smallest unit.
+   */
+  rows(payment: Payment): readonly (readonly (number | string)[])[];
+}
+
+const amountHeadings = {
+  headings: "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit",
+  lastHeadings: ["paid_elsewhere"],
+};
+
+const paidElsewhereCell = ({ isPaidElsewhere, sign, totalMinor, creditMinor }: Payment): number | "" =>
+  isPaidElsewhere ? sign * (totalMinor - creditMinor) : "";
+
+function amountCells({ sign, totalMinor, creditMinor, breakdown, taxes }: Payment): readonly number[] {
+  const { goodsMinor, discountMinor, shippingMinor, feeMinor } = breakdown;
+  const tax = (included: boolean): number =>
+    sum(taxes.map((each) => (each.included === included ? each.amountMinor : 0)));
+  const parts = [goodsMinor, discountMinor, shippingMinor, feeMinor, tax(false), tax(true), -creditMinor];
+  return [totalMinor - creditMinor, ...parts].map((amount) => sign * amount);
+}
+
+const paymentsLayouts = {
+  /**
+   * The default CSV layout. A refund's row shows only its total and leaves the other amount columns empty. Those
+   * columns then add up to the gross amounts in the sales report.
+   */
+  payments: {
+    ...amountHeadings,
+    rows: (payment) =>
+      payment.kind === "exchange-return"
+        ? []
+        : [
+            [
+              ...amountCells(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount)),
+              paidElsewhereCell(payment),
+            ],
+          ],
+  },
+  parts: { ...amountHeadings, rows: (payment) => [[...amountCells(payment), paidElsewhereCell(payment)]] },
+  taxes: {
+    headings: "label,included,collected,refunded,net",
+    lastHeadings: ["taxable_collected", "taxable_refunded", "taxable_net", "undetermined"],
+    rows: ({ sign, taxes }) => {
+      const cells = (amount: number): readonly number[] =>
+        sign > 0 ? [amount, 0, amount] : [0, amount, -amount];
+      return taxes.map(({ label = "", included, amountMinor, taxableMinor, doubt = "" }) => [
+        ...[label, `${included}`, ...cells(amountMinor)],
+        ...(taxableMinor === undefined ? ["", "", ""] : cells(taxableMinor)),
+        doubt,
+      ]);
+    },
+  },
+} as const satisfies Readonly<Record<string, PaymentsLayout>>;
+
+/** Finds a range of order numbers that includes every order placed or changed in the period. */
+async function findChangedOrderRange(
+  reads: TableReads,
+  period: Period,
+): Promise<{ readonly first: number; readonly end: number }> {
+  if (period.since === undefined) return { first: 0, end: Number.MAX_SAFE_INTEGER };
+  let [first, end] = [Number.MAX_SAFE_INTEGER, 0];
+  for await (const rows of reads.changes(period)) {
+    for (const change of rows.flatMap(({ changes }) => changes)) {
+      if (!("order" in change) || change.order === undefined) continue;
+      const number = typeof change.order === "number" ? change.order : change.order.number;
+      [first, end] = [Math.min(first, number), Math.max(end, number + 1)];
+    }
+  }
+  return { first, end };
+}
+
+/**
+ * Yields the CSV text. `since` and `until` filter the payments and refunds by time; the other conditions filter their
+ * orders.
+ */
+export async function* exportPayments(
+  reads: TableReads,
+  currency: string,
+  conditions: OrderConditions,
+  name: keyof typeof paymentsLayouts,
+  formatCsvLine: CsvLineFormatter,
+): AsyncGenerator<string, void> {
+  const table: PaymentsLayout = paymentsLayouts[name];
+  const cell = (value: number | string): Cell => (typeof value === "string" ? value : { minor: value });
+  const headings = table.headings.split(",");
+  const rows = (state: OrderState, payment: Payment): readonly string[] =>
+    table.rows(payment).map((values) => {
+      const { order } = state;
+      const texts = [currency, currentReference(state), payment.refundReference, order.customer];
+      const cells = values.map(cell).toSpliced(headings.length, 0, ...texts);
+      return formatCsvLine([order.number, new Date(payment.at), payment.kind, ...cells]);
+    });
+  yield formatCsvLine([
+    ...["order_number", "at", "kind", ...headings, "currency", "reference", "refund_reference", "customer"],
+    ...(table.lastHeadings ?? []),
+  ]);
+  const { first, end } = await findChangedOrderRange(reads, conditions);
+  const { since, until, after = -1, before = end, ...others } = conditions;
+  const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
+  for await (const orders of reads.orders(toOrderSelection({ ...others, ...range }))) {
+    const credited = await findCreditedOrders(reads, orders);
+    yield orders
+      .flatMap((state) =>
+        [...paymentsAndRefunds(state, credited)]
+          .filter(({ at }) => isInPeriod(conditions, at))
+          .flatMap((payment) => rows(state, payment)),
+      )
+      .join("");
+  }
+}

@@ -1,0 +1,90 @@
+/** The request schemas for an order's adjustments (shipping, discounts, fees, taxes) and its metadata. */
+import {
+  type Adjustment,
+  adjustmentKinds,
+  adjustmentProblem,
+} from "../../../../market/tables/order-details.ts";
+import {
+  type MetadataChange,
+  mergeMetadata,
+  metadataLimits,
+  metadataProblem,
+} from "../../../../market/values/metadata.ts";
+import { requestLimits } from "../../../../market/values/request-limits.ts";
+import { describeValue } from "../../../http/request/problem.ts";
+import { flag, integerIn, oneOfWords, text } from "../../../http/schemas/fields.ts";
+import {
+  asFields,
+  convert,
+  describe,
+  field,
+  invalid,
+  list,
+  mustBe,
+  object,
+  optional,
+  optionalOrNull,
+} from "../../../http/schemas/reader.ts";
+
+const { adjustmentsPerOrder, linesPerOrder, priceMinorMax } = requestLimits;
+
+const adjustmentSchema = convert(
+  object("an adjustment", {
+    kind: oneOfWords(...adjustmentKinds),
+    amountMinor: describe(
+      "Negative for a discount, and for nothing else.",
+      integerIn(-priceMinorMax, priceMinorMax),
+    ),
+    label: optionalOrNull(text),
+    line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
+    included: optional(describe("Whether the prices already contain this tax.", flag)),
+    taxableMinor: optional(
+      describe(
+        "For a tax: the amount on which it was charged, without the tax.",
+        integerIn(0, priceMinorMax),
+      ),
+    ),
+    of: optional(
+      describe("For a discount or tax that belongs to the shipping charge.", oneOfWords("shipping")),
+    ),
+  }),
+  ({ included, ...others }) => {
+    const read: Adjustment = { ...others, ...(included && { included }) };
+    const problem = adjustmentProblem(read);
+    return problem === undefined ? read : invalid(problem);
+  },
+);
+
+export const adjustmentsField = list("adjustments", adjustmentSchema, adjustmentsPerOrder, 0);
+
+/** Parses a change of metadata into key-value pairs, sorted by key. A `null` value removes its key. */
+export const metadataChangeField = field<MetadataChange>(
+  {
+    type: "object",
+    description: `The shop's key-value strings, at most ${metadataLimits.bytes} bytes with their keys.`,
+    maxProperties: metadataLimits.keys,
+    propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
+    additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },
+  },
+  (input) => {
+    const given = asFields(input);
+    if (given === undefined) return mustBe("an object whose values are texts", input);
+    const pairs: MetadataChange[number][] = [];
+    // Read at most one key beyond the limit, which is enough to refuse the request.
+    for (const key of Object.keys(given)
+      .slice(0, metadataLimits.keys + 1)
+      .sort()) {
+      const value = given[key];
+      if (value !== null && typeof value !== "string")
+        return invalid(`must have a text as the value of ${describeValue(key)}; got ${describeValue(value)}`);
+      if (!key.isWellFormed() || value?.isWellFormed() === false)
+        return invalid("has an unpaired surrogate; send valid Unicode");
+      pairs.push({ key, value });
+    }
+    const problem = metadataProblem(pairs);
+    return problem === undefined ? pairs : invalid(problem);
+  },
+);
+
+/** Parses the metadata of a new hold or order. The result is undefined if it has no keys, or all values are `null`. */
+export const metadataField = convert(metadataChangeField, (pairs) => mergeMetadata([], pairs));

@@ -1,0 +1,16 @@
+/**
+ * The `restock` field of a request that returns units, cancels an order or releases a hold. With `false`, the units are
+ * written off instead of going back into the stock.
+ */
+import { flag } from "../../../http/schemas/fields.ts";
+import { describe, optional } from "../../../http/schemas/reader.ts";
+
+export const restockField = optional(
+  describe("`false`: the units are written off, instead of being sold again.", flag),
+);
+
+/**
+ * Builds a command's `writeOff` field. It is absent by default, so that older rules versions can decode the command.
+ */
+export const buildWriteOffField = (isRestocked = true): { readonly writeOff?: true } =>
+  isRestocked ? {} : { writeOff: true };

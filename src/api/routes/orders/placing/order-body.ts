@@ -1,0 +1,223 @@
+/** The bodies of `POST /orders` and `POST /orders/batch`. An order is either of one item, or has `lines`. */
+
+import type { LineRequest, OrderRequest } from "../../../../features/orders/order-request.ts";
+import { itemId } from "../../../../lib/units.ts";
+import type { Side } from "../../../../market/definition/definition.ts";
+import type { Mutable } from "../../../../market/tables/rows.ts";
+import { requestLimits } from "../../../../market/values/request-limits.ts";
+import type { Problem } from "../../../http/request/problem.ts";
+import { flag, oneOfWords, price, quantity, sku, text } from "../../../http/schemas/fields.ts";
+import type { Entries, Reader, ValuesOf } from "../../../http/schemas/reader.ts";
+import {
+  convert,
+  describe,
+  Invalid,
+  invalid,
+  list,
+  missingField,
+  object,
+  optional,
+  optionalOrNull,
+  publishAs,
+  readValue,
+} from "../../../http/schemas/reader.ts";
+import { rawJsonSchema } from "../../../http/schemas/replies.ts";
+import { itemIdentifierFields } from "../../items/link-fields.ts";
+import { ticketField, type WithTicket } from "../../waiting-room/ticket.ts";
+import { adjustmentsField, metadataField } from "../fields/detail-fields.ts";
+
+const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
+
+const priceLimitFieldNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
+
+const itemFields = {
+  name: optional(text),
+  sku: optional(sku),
+  quantity: optional(quantity),
+  maxPriceMinor: optional(price),
+  minPriceMinor: optional(price),
+};
+const lineFields = { ...itemFields, id: optional(itemIdentifierFields.id) };
+const orderTextFields = {
+  reference: optionalOrNull(describe("Your own label, by which orders can be listed.", text)),
+  customer: optionalOrNull(
+    describe(
+      "Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).",
+      text,
+    ),
+  ),
+  metadata: optionalOrNull(metadataField),
+};
+
+export const purchaseFields = {
+  ...ticketField,
+  from: optional(
+    describe(
+      "The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations.",
+      list("locations", text, locationsMax),
+    ),
+  ),
+  split: optional(describe("`false`: all units must come from one location.", flag)),
+};
+
+export const lineList = list("lines", object("a line", lineFields), linesPerOrder);
+
+export const orderFields = {
+  ...itemFields,
+  type: optional(oneOfWords("buy", "sell")),
+  lines: optional(lineList),
+  ...orderTextFields,
+  ...purchaseFields,
+};
+
+export const amountFields = { adjustments: optionalOrNull(adjustmentsField) };
+
+type LineBody = ValuesOf<typeof lineFields>;
+
+/**
+ * Validates one order line. `path` returns the prefix for error messages, such as `lines[2].`, or "" for a single-item
+ * order.
+ */
+function readLine(line: LineBody, side: Side, path: () => string): LineRequest | Invalid {
+  const { name, id, sku } = line;
+  const item: LineRequest["item"] | undefined =
+    sku !== undefined
+      ? { kind: "sku", sku }
+      : id !== undefined
+        ? { kind: "id", id: itemId(id) }
+        : name === undefined
+          ? undefined
+          : { kind: "name", name };
+  if (item === undefined) return missingField("name", text);
+  if (line.quantity === undefined) return missingField(`${path()}quantity`, quantity);
+  const otherLimit = priceLimitFieldNames[side === "buy" ? "sell" : "buy"];
+  if (line[otherLimit] !== undefined)
+    return invalid(
+      `${path()}${otherLimit} does not apply to orders of type "${side}"; use ${priceLimitFieldNames[side]}, or check the type`,
+    );
+  const limitMinor = line[priceLimitFieldNames[side]];
+  return limitMinor === undefined
+    ? { item, quantity: line.quantity }
+    : { item, quantity: line.quantity, limitMinor };
+}
+
+function readSingleItemLine(body: LineBody, side: Side): readonly LineRequest[] | Invalid {
+  if (body.name !== undefined && body.sku !== undefined)
+    return invalid("an order can have either name or sku, not both; leave one of them out");
+  const line = readLine(body, side, () => "");
+  return line instanceof Invalid ? line : [line];
+}
+
+export function readLines(
+  body: LineBody,
+  lines: readonly LineBody[],
+  side: Side,
+): readonly LineRequest[] | Invalid {
+  if ((body.name ?? body.sku ?? body.quantity) !== undefined)
+    return invalid(
+      'an order can have either "lines" or a single item with its quantity, not both; leave one of them out',
+    );
+  const limit = Object.values(priceLimitFieldNames).find((name) => body[name] !== undefined);
+  if (limit !== undefined)
+    return invalid(`${limit} cannot be combined with lines; put it into the line that it is for`);
+  const read: LineRequest[] = [];
+  for (const [i, given] of lines.entries()) {
+    const names =
+      Number(given.name !== undefined) + Number(given.id !== undefined) + Number(given.sku !== undefined);
+    if (names !== 1)
+      return invalid(
+        `lines[${i}] must have one of name, id and sku; ${names === 0 ? "it has none" : "it has more than one"}`,
+      );
+    const line = readLine(given, side, () => `lines[${i}].`);
+    if (line instanceof Invalid) return line;
+    read.push(line);
+  }
+  return read;
+}
+
+/** Validates the combination of an order's fields. `orderSchemas` publishes the same rules as JSON Schema. */
+export function readOrder(
+  body: ValuesOf<typeof orderFields & typeof amountFields>,
+): WithTicket<OrderRequest> | Invalid {
+  const side = body.type ?? "buy";
+  const lines = body.lines === undefined ? readSingleItemLine(body, side) : readLines(body, body.lines, side);
+  if (lines instanceof Invalid) return lines;
+  // Optional fields are assigned to this object in place, because copying it would take longer than all the validation.
+  const order: Mutable<WithTicket<OrderRequest>> = {
+    side,
+    shape: body.lines === undefined ? "single" : "lines",
+    lines,
+  };
+  if (body.reference !== undefined) order.reference = body.reference;
+  if (body.customer !== undefined) order.customer = body.customer;
+  if (body.metadata !== undefined) order.metadata = body.metadata;
+  if (body.adjustments !== undefined) {
+    if (side === "sell") return invalid('adjustments do not apply to orders of type "sell"; leave them out');
+    if (body.adjustments.length > 0) order.adjustments = body.adjustments;
+  }
+  if (body.ticket !== undefined) {
+    if (side === "sell") return invalid('ticket does not apply to orders of type "sell"; leave it out');
+    order.ticket = body.ticket;
+  }
+  const { from, split } = body;
+  if (from === undefined && split === undefined) return order;
+  if (side === "sell")
+    return invalid('"from" and "split" do not apply to orders of type "sell"; leave them out');
+  if (from !== undefined || !split) order.sourcing = { isWhole: split === false, ...(from && { from }) };
+  return order;
+}
+
+function itemReferenceFields(side: Side, name: keyof typeof itemIdentifierFields): Entries {
+  const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
+  return { [name]: itemIdentifierFields[name], quantity, [priceLimitFieldNames[side]]: optional(limit) };
+}
+
+/** Builds the JSON Schema, as published in OpenAPI, for the order lines that `readLines` accepts. */
+export function linesSchema(side: Side): Reader {
+  const line = rawJsonSchema({
+    title: side === "buy" ? "LineToBuy" : "LineToSell",
+    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", itemReferenceFields(side, name))),
+  });
+  return list("lines", line, linesPerOrder);
+}
+
+/**
+ * Builds one schema for each valid form of a buy or sell order: by name, by sku, or with lines. Each also has the
+ * `more` fields.
+ */
+export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] {
+  const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
+  const ofSide =
+    side === "buy"
+      ? { type: optional(oneOfWords(side)), ...purchaseFields }
+      : { type: describe(selling, oneOfWords(side)) };
+  const common = { ...ofSide, ...orderTextFields, ...more };
+  const forms = [
+    itemReferenceFields(side, "name"),
+    itemReferenceFields(side, "sku"),
+    { lines: describe("Several items, each with its own price limit.", linesSchema(side)) },
+  ];
+  return forms.map((form) => object("an order", { ...form, ...common }));
+}
+
+export const orderBody = publishAs(
+  convert(object("an order", { ...orderFields, ...amountFields }), readOrder),
+  {
+    title: "NewOrder",
+    oneOf: [...orderSchemas("buy", amountFields), ...orderSchemas("sell")],
+  },
+);
+
+/** The body of a batch. `readOrderInBatch` validates its orders later, because validating all at once would block the thread. */
+export const batchBody = object("a batch", {
+  orders: list("orders", rawJsonSchema({ extends: orderBody }), ordersPerBatch),
+});
+
+/**
+ * Parses the order at index `place` of a batch. If one order is malformed, the whole batch is refused and nothing is
+ * executed.
+ */
+export function readOrderInBatch(body: unknown, place: number): WithTicket<OrderRequest> | Problem {
+  const order = readValue(orderBody, body);
+  return "status" in order ? { ...order, message: `orders[${place}]: ${order.message}` } : order.value;
+}

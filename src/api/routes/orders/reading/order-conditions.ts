@@ -1,0 +1,108 @@
+/** The parameters that select orders, in lists and exports. */
+import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
+import { allocationsSince, correctionsSince, integritySince } from "../../../../market/versions.ts";
+import type { RulesNotice } from "../../../../protocol/service.ts";
+import { periodParameters } from "../../../http/exported.ts";
+import type { OrderSelection } from "../../../http/exports/table-reads.ts";
+import { malformed, type Problem, rulesVersionProblem } from "../../../http/request/problem.ts";
+import { oneOfWords, searchText, text } from "../../../http/schemas/fields.ts";
+import { field, mustBe, type ValuesOf } from "../../../http/schemas/reader.ts";
+import { parameter, queryBoolean, queryInteger } from "../../../http/schemas/url.ts";
+
+const anyStatePattern = `(${fulfillmentStates.join("|")})`;
+
+const fulfillmentStatesField = field(
+  { type: "string", pattern: `^${anyStatePattern}(,${anyStatePattern})*$` },
+  (value) => {
+    const given = new Set(String(value).split(","));
+    const known = fulfillmentStates.filter((state) => given.has(state));
+    return known.length === given.size
+      ? known
+      : mustBe('"unfulfilled", "partial" or "fulfilled", or several of them with commas', value);
+  },
+);
+
+export const orderConditions = {
+  name: parameter("Only orders with a line of this item.", text),
+  uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
+  shippingMissed: parameter(
+    "With `uses`: only orders with units that were sold while the item did not require shipping, and are neither cancelled nor returned.",
+    queryBoolean,
+  ),
+  customer: parameter("Only this customer's.", text),
+  reference: parameter(
+    "Only under this reference, the order's current or original one, or that of its hold.",
+    text,
+  ),
+  q: parameter(
+    "Search for an order's number, a sku, a product, or part of an item's name, a customer, a reference, a value of metadata or a tracking text. `#17` finds only order 17.",
+    searchText,
+  ),
+  ...periodParameters,
+  status: parameter("Only orders with this status.", oneOfWords("filled", "cancelled")),
+  fulfillment: parameter(
+    "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
+    fulfillmentStatesField,
+  ),
+  owed: parameter("If true, only orders with `owedMinor`.", queryBoolean),
+  after: parameter("Only higher numbers. For the next page, follow `Link`.", queryInteger(0)),
+  before: parameter("Only lower numbers. `Link` sets it.", queryInteger(0)),
+};
+
+export type OrderConditions = ValuesOf<typeof orderConditions>;
+
+export function toOrderSelection(conditions: OrderConditions): OrderSelection {
+  const {
+    name: item,
+    since,
+    until,
+    status,
+    q,
+    fulfillment,
+    uses,
+    shippingMissed,
+    owed,
+    ...others
+  } = convertNumberSearchToRange(conditions);
+  const time = {
+    ...(since !== undefined && { since }),
+    ...(until !== undefined && { until }),
+    ...(status && { status }),
+  };
+  const search = { ...(q !== undefined && { q }), ...(fulfillment && { fulfillment }) };
+  return {
+    ...(Object.keys(time).length > 0 && { time }),
+    ...(Object.keys(search).length > 0 && { search }),
+    ...(uses !== undefined && { uses: { item: uses, ...(shippingMissed && { shippingMissed }) } }),
+    ...(owed && { owed }),
+    ...(item !== undefined && { item }),
+    ...others,
+  };
+}
+
+function convertNumberSearchToRange(conditions: OrderConditions): OrderConditions {
+  const { q = "", ...others } = conditions;
+  if (!/^#\d{1,15}$/.test(q)) return conditions;
+  const number = Number(q.slice(1));
+  const { after = -1, before = number + 1 } = others;
+  return {
+    ...others,
+    ...(number - 1 > after && { after: number - 1 }),
+    before: Math.min(before, number + 1),
+  };
+}
+
+/** Returns an error if an order filter is incomplete, or if the market's rules version is too old to support it. */
+export function orderConditionsProblem(
+  conditions: OrderConditions,
+  rules: RulesNotice | undefined,
+): Problem | undefined {
+  const { time, search, uses } = toOrderSelection(conditions);
+  if (conditions.shippingMissed && uses === undefined)
+    return malformed("shippingMissed=true requires an item; name it with uses=");
+  if (conditions.owed) return rulesVersionProblem(rules, allocationsSince, "this filter");
+  if (uses !== undefined) return rulesVersionProblem(rules, correctionsSince, "this filter");
+  return (
+    (search ?? time) && rulesVersionProblem(rules, search === undefined ? 4 : integritySince, "this filter")
+  );
+}

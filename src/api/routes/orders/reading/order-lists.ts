@@ -1,0 +1,186 @@
+/**
+ * `GET /orders`: lists orders. Lists are linearizable unless the request says `consistency=stale`. Like a single order
+ * (row-lookups.ts), they are read under a lease or after a read barrier. But they are read from followers, and only a
+ * few at a time, so a slow list never delays an order.
+ *
+ * A page may be short or empty although there are more orders, because a replica stops searching after a while and
+ * reports how far it got. After an empty page the front-end continues the search for a moment, so that few clients see
+ * one. These partial searches may see different states; the reply then has the position of the oldest.
+ */
+
+import { type OrderNumber, orderNumber, type Position, position } from "../../../../lib/units.ts";
+import { requestLimits } from "../../../../market/values/request-limits.ts";
+import type { Freshness } from "../../../../protocol/reads/read-request.ts";
+import { orderNumberMayBeReused } from "../../../../protocol/restoration.ts";
+import { respondPage } from "../../../http/pages/next-link.ts";
+import { ConcurrencyLimiter } from "../../../http/reads/concurrency-limiter.ts";
+import type { Consistency } from "../../../http/reads/consistency.ts";
+import { tryReadOrder } from "../../../http/reads/decoding.ts";
+import {
+  failRead,
+  freshnessAt,
+  freshnessAtHigherPosition,
+  type ReadServices,
+  uncachedHeaders,
+  whenPositionReached,
+} from "../../../http/reads/read-services.ts";
+import { allowOperators } from "../../../http/request/caller.ts";
+import {
+  addPositionHeader,
+  type NodeHttpContext,
+  readDeadlineMs,
+  rejectRequest,
+} from "../../../http/request/http-context.ts";
+import { listLimits } from "../../../http/request/limits.ts";
+import { otherCustomerProblem } from "../../../http/request/own-customer.ts";
+import { orderLost } from "../../../http/request/problem.ts";
+import type { Call } from "../../../http/route.ts";
+import type { ListRenderer } from "../../../http/route-context.ts";
+import type { ValuesOf } from "../../../http/schemas/reader.ts";
+import { freshnessParameters, limit } from "../../../http/schemas/url.ts";
+import type { HeldLease } from "../../../http/services/read-positions.ts";
+import type { ListQuery, ReadResult } from "../../../http/services/replica-client.ts";
+import { orderConditions, orderConditionsProblem, toOrderSelection } from "./order-conditions.ts";
+
+export const orderFilters = { ...orderConditions, limit, ...freshnessParameters };
+
+interface PendingOrdersRead {
+  readonly filter: Extract<ListQuery, { kind: "orders" }>;
+  readonly consistency: Consistency;
+  readonly http: NodeHttpContext;
+  /**
+   * Set if earlier queries for this page ran out of time without finding an order. The value is the lowest log position
+   * that any of them saw.
+   */
+  readonly emptyAt?: Position;
+}
+
+type RowsResult = Extract<ReadResult, { kind: "rows" }>;
+
+export class OrderLists {
+  readonly #services: ReadServices;
+  readonly #lease: HeldLease;
+  readonly #limiter: ConcurrencyLimiter;
+  readonly #pageRenderer: ListRenderer;
+
+  constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
+    this.#services = services;
+    this.#lease = lease;
+    this.#pageRenderer = pages;
+    this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
+  }
+
+  /** Call this every few milliseconds. */
+  tick(nowMs: number): void {
+    this.#limiter.tick(nowMs);
+  }
+
+  list({ http, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
+    const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
+    const buyer = http.caller.actor?.buyer;
+    // A caller with the `checkout` scope may look up orders by customer or reference. Listing all orders needs the
+    // `read` scope. The `uses` filter also needs the `read` scope, because it can reveal hidden items.
+    const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
+    const refused =
+      otherCustomerProblem(http, query.customer) ??
+      (isLookUp ? undefined : http.caller.lacks(allowOperators("read")));
+    if (refused !== undefined) return rejectRequest(http, refused);
+    const early = orderConditionsProblem(conditions, this.#services.replicas.rules);
+    if (early !== undefined) return rejectRequest(http, early);
+    const filter = {
+      kind: "orders",
+      ...toOrderSelection(conditions),
+      ...(buyer !== undefined && { customer: buyer }),
+      limit,
+    } as const;
+    return whenPositionReached(this.#services, this.#lease, http, consistency, () =>
+      this.#limiter.run(http, () => this.#startRead({ http, filter, consistency })),
+    );
+  }
+
+  #startRead(list: PendingOrdersRead): void {
+    const { stale, atLeast } = list.consistency;
+    if (stale) return this.#requestPage(list, freshnessAt(atLeast));
+    const leaseLost = (): void => this.#readAfterBarrier(list);
+    const ask = (at: Position): void => {
+      const freshness = freshnessAtHigherPosition(at, atLeast);
+      const answer = (found: ReadResult): void => this.#handlePage(list, freshness, found);
+      this.#requestPage(list, freshness, this.#lease.whileHeld(answer, leaseLost));
+    };
+    return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
+  }
+
+  #readAfterBarrier(list: PendingOrdersRead): void {
+    this.#services.barriers.getPosition(readDeadlineMs(list.http), (at) => {
+      if (at === undefined) failRead(list.http, list.consistency);
+      else this.#requestPage(list, freshnessAtHigherPosition(at, list.consistency.atLeast));
+    });
+  }
+
+  #requestPage(
+    list: PendingOrdersRead,
+    freshness: Freshness,
+    onAnswer = (found: ReadResult): void => this.#handlePage(list, freshness, found),
+  ): void {
+    const { replicas, now } = this.#services;
+    const { filter } = list;
+    const deadlineMs = readDeadlineMs(list.http);
+    const withinMs = Math.max(0, Math.ceil(deadlineMs - now()));
+    // Request one extra row, to detect whether there is a next page.
+    replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
+  }
+
+  #handlePage(list: PendingOrdersRead, freshness: Freshness, found: ReadResult): void {
+    const { http, consistency, filter, emptyAt } = list;
+    if (found.kind === "failed") return failRead(http, consistency);
+    const { next, rows } = found;
+    const isEmpty = rows[0] === 0;
+    const at = position(Math.min(found.position, emptyAt ?? found.position));
+    if (isEmpty && next !== undefined && this.#services.now() < http.startedMs + listLimits.continueMs)
+      return this.#requestPage({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
+    const seen = { ...found, position: at };
+    const after = isEmpty ? this.#possiblyLostOrder(list) : undefined;
+    return after === undefined
+      ? this.#sendPage(list, seen)
+      : this.#sendPageUnlessCursorLost(list, after, freshness, seen);
+  }
+
+  #sendPage({ http, consistency, filter }: PendingOrdersRead, found: RowsResult): void {
+    void this.#pageRenderer
+      .render({ ...found, limit: filter.limit, owner: http.caller.actor?.buyer })
+      .then((page) => {
+        if (page === undefined) return failRead(http, consistency);
+        const headers = uncachedHeaders(this.#services, http, consistency.stale);
+        return respondPage(http, page, addPositionHeader(headers, found.position), "before");
+      });
+  }
+
+  /**
+   * Returns the request's `after` order number if that order is newer than a restored backup, and so may have been
+   * lost. Returns undefined for stale reads, because the replica may simply not have the order yet.
+   */
+  #possiblyLostOrder({ filter: { after }, consistency }: PendingOrdersRead): OrderNumber | undefined {
+    if (after === undefined || consistency.stale) return undefined;
+    return orderNumberMayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
+  }
+
+  /**
+   * Sends the page, unless the cursor `after` refers to an order that was lost in a restore. Such a cursor gets an
+   * error until its number is reused. Without the error, a polling client would silently miss the new orders that reuse
+   * the lost numbers.
+   */
+  #sendPageUnlessCursorLost(
+    list: PendingOrdersRead,
+    after: OrderNumber,
+    freshness: Freshness,
+    found: RowsResult,
+  ): void {
+    const { http, consistency } = list;
+    const query = { kind: "order", number: after } as const;
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (known) => {
+      if (known.kind === "failed") failRead(http, consistency);
+      else if (tryReadOrder(known.rows) === undefined) rejectRequest(http, orderLost(after));
+      else this.#sendPage(list, found);
+    });
+  }
+}

@@ -1,0 +1,212 @@
+/** The HTTP routes that amend an order: refunds without goods, their corrections and reversals, and changes of its metadata. */
+
+import { eventsOfKindMax } from "../../../../features/orders/amendments.ts";
+import { refundableParts } from "../../../../market/tables/order-events.ts";
+import { metadataLimits } from "../../../../market/values/metadata.ts";
+import { featureApi } from "../../../http/feature-api.ts";
+import { allowOperators } from "../../../http/request/caller.ts";
+import { route, submit } from "../../../http/route.ts";
+import { flag, integerIn, oneOfWords, text } from "../../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  type Invalid,
+  invalid,
+  object,
+  optional,
+} from "../../../http/schemas/reader.ts";
+import { data, integer } from "../../../http/schemas/replies.ts";
+import { metadataChangeField } from "../fields/detail-fields.ts";
+import { orderChangeFields } from "../fields/if-revision.ts";
+import { lineUnitsFields, paidElsewhereFields } from "../fields/return-fields.ts";
+import { orderPathParameter, orderReply } from "../fields/schemas.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+
+export const orderChangeCounter = {
+  name: "bazaar_order_changes_total",
+  help: "Answered refunds, fulfilments and changes of metadata by outcome.",
+} as const;
+
+export const orderRouteOptions = {
+  allow: allowOperators("checkout"),
+  parameter: orderPathParameter,
+  reply: data(orderReply),
+};
+
+const partFields = {
+  line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
+};
+
+const withOnePart = <Body extends { readonly of?: string; readonly line?: number }>(
+  body: Body,
+): Body | Invalid =>
+  body.of && body.line !== undefined ? invalid('a refund takes either "of" or "line"; leave one out') : body;
+
+const refundBody = convert(
+  object("a refund", {
+    refundMinor: integerIn(1),
+    of: optional(
+      describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundableParts)),
+    ),
+    ...partFields,
+    reference: optional(
+      describe(
+        "Your text for the refund, such as a dispute's id. If you leave out `paidElsewhere`, it makes that true.",
+        text,
+      ),
+    ),
+    ...paidElsewhereFields,
+    ...orderChangeFields,
+  }),
+  withOnePart,
+);
+
+const correctionBody = convert(
+  object("a correction", {
+    refundId: describe("The wrong refund, which may be that of a return or the cancellation.", integerIn(1)),
+    refundMinor: optional(describe("The right amount, or 0 to withdraw the refund.", integerIn(0))),
+    of: optional(
+      describe(
+        "What it is for. `order` means all parts, in proportion.",
+        oneOfWords(...refundableParts, "order"),
+      ),
+    ),
+    ...partFields,
+    reference: optional(
+      describe("The right reference. The old one stays, unless `paidElsewhere` changes.", text),
+    ),
+    ...paidElsewhereFields,
+    reallocate: optional(
+      describe(
+        "Takes the refund from the parts as they are now, even if its amount stays. Default: false.",
+        flag,
+      ),
+    ),
+    freedPaidElsewhere: optional(
+      describe("Marks the refund of what the correction frees as paid elsewhere. Default: false.", flag),
+    ),
+    ...orderChangeFields,
+  }),
+  withOnePart,
+);
+
+export const api = featureApi({
+  routes: [
+    route("PATCH /orders/:number", {
+      ...orderRouteOptions,
+      summary: "Change an order's metadata. Keys that are not named stay, and `null` removes one.",
+      body: annotate(
+        object("a change of an order", { metadata: metadataChangeField, ...orderChangeFields }),
+        {
+          title: "OrderChange",
+          examples: [{ metadata: { note: "Wrap it as a gift." } }],
+        },
+      ),
+      changes: { commands: ["annotate-order"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, ...change } = call.body;
+        submit(call, { kind: "annotate-order", order: call.parameter, ...change }, { note });
+      },
+    }),
+    route("POST /orders/:number/refunds", {
+      ...orderRouteOptions,
+      summary: "Record a refund without goods, for example of the shipping charge.",
+      query: dryRunQuery,
+      body: annotate(refundBody, {
+        title: "NewRefund",
+        not: { required: ["of", "line"] },
+        examples: [{ refundMinor: 1 }],
+      }),
+      changes: { commands: ["refund"], counter: orderChangeCounter },
+      handle(call) {
+        const { note: _, ...refund } = call.body;
+        submitOrDryRun(call, { kind: "refund", order: call.parameter, ...refund });
+      },
+    }),
+    route("POST /orders/:number/refunds/correct", {
+      ...orderRouteOptions,
+      summary:
+        "Replace a wrong refund by the right one. What you leave out stays as it was, and so does the stock.",
+      query: dryRunQuery,
+      body: annotate(correctionBody, {
+        title: "RefundCorrection",
+        not: { required: ["of", "line"] },
+        examples: [{ refundId: 1, refundMinor: 1 }],
+      }),
+      changes: { commands: ["correct-refund"], counter: orderChangeCounter },
+      handle(call) {
+        const { note: _, reallocate, ...correction } = call.body;
+        submitOrDryRun(call, {
+          kind: "correct-refund",
+          order: call.parameter,
+          freedPaidElsewhere: false,
+          ...correction,
+          ...(reallocate && { reallocate }),
+        });
+      },
+    }),
+    route("POST /orders/:number/refunds/reverse", {
+      ...orderRouteOptions,
+      summary:
+        "Withdraw a refund without saying what is right, which can leave a debt. Prefer `refunds/correct`.",
+      body: annotate(object("a reversal", { refundId: integerIn(1), ...orderChangeFields }), {
+        title: "RefundReversal",
+        examples: [{ refundId: 1 }],
+      }),
+      changes: { commands: ["reverse-refund"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, ...reversal } = call.body;
+        submit(call, { kind: "reverse-refund", order: call.parameter, ...reversal }, { note });
+      },
+    }),
+  ],
+  refusals: {
+    "line-not-found": {
+      status: 422,
+      meaning: "The order has no such line.",
+      facts: { line: integer },
+      message: ({ line }) => `This order has no line ${line}. Lines count from 0.`,
+    },
+    "refund-not-found": {
+      status: 404,
+      meaning: "The order has no refund with this id.",
+      message: ({ refundId }) => `This order has no refund ${refundId}. Read the order to find the refundId.`,
+    },
+    "already-reversed": {
+      status: 409,
+      meaning: "The refund was reversed before.",
+      message: ({ refundId }) =>
+        `Refund ${refundId} is already reversed. If it has an owedMinor, correct it to settle that. To pay anything else, record a new refund.`,
+    },
+    "already-corrected": {
+      status: 409,
+      meaning: "The refund was corrected before. `correctedBy` names its replacement.",
+      facts: { correctedBy: integer },
+      message: ({ refundId, correctedBy }) =>
+        `Refund ${refundId} was already replaced by refund ${correctedBy}. If that is wrong too, correct refund ${correctedBy}.`,
+    },
+    "refund-has-no-part": {
+      status: 422,
+      meaning: "The refund is for returned or cancelled units, so it cannot be moved to another part.",
+      message:
+        'This refund is for returned or cancelled units, and stays with them. Leave out "of" and "line".',
+    },
+    "refund-exchanged": {
+      status: 409,
+      meaning: "The refund was the credit of an exchange, and cannot be corrected or reversed.",
+      message: ({ order }) =>
+        `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead. If a restore has dropped it, place it again, or pay the buyer the credit by hand.`,
+    },
+    "metadata-too-large": {
+      status: 422,
+      meaning: "With this change, the metadata would exceed its limits.",
+      message: `The metadata would have more than ${metadataLimits.keys} keys or ${metadataLimits.bytes} bytes. Remove some keys by setting them to null.`,
+    },
+    "too-many-changes": {
+      status: 409,
+      meaning: `The order has had ${eventsOfKindMax} changes of this kind, or fewer large ones.`,
+      message: `This order has reached its limit of ${eventsOfKindMax} changes of this kind (fewer if they are large). You can still ship, refund or return everything that remains at once.`,
+    },
+  },
+});

@@ -1,0 +1,68 @@
+/**
+ * `?dryRun=true` on the requests that refund. The front-end decides the command itself, so a dry run writes nothing to
+ * the log, and works while replicas run an older release.
+ */
+import { decideOnCopy, type OrderCopy, type RefundingKind } from "../../../../app/decide-on-copy.ts";
+import { requiredRules } from "../../../../app/schema.ts";
+import type { OrderNumber } from "../../../../lib/units.ts";
+import type { MarketDefinition } from "../../../../market/definition/definition.ts";
+import { linePartsOf } from "../../../../market/tables/order-line.ts";
+import { journalSince } from "../../../../market/versions.ts";
+import { TableReads, TableUnavailable } from "../../../http/exports/table-reads.ts";
+import { failureResponder } from "../../../http/handler-failure.ts";
+import type { ReadServices } from "../../../http/reads/read-services.ts";
+import {
+  addPositionHeader,
+  rejectRequest,
+  respond,
+  respondProblem,
+} from "../../../http/request/http-context.ts";
+import { problem, rulesVersionProblem } from "../../../http/request/problem.ts";
+import { type Call, type NewCommand, submit } from "../../../http/route.ts";
+import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
+import { refusalToProblem, renderResult } from "../../../http/writes/change-result.ts";
+
+export const dryRunQuery = {
+  dryRun: parameter("Only show the result. Nothing changes, and `Idempotency-Key` is ignored.", queryBoolean),
+};
+
+type RefundingCommand = Extract<NewCommand, { readonly kind: RefundingKind }>;
+
+const readAttemptsMax = 3;
+const unreadable = problem("unavailable", "The dry run could not read the order's current state. Try again.");
+
+/** Starts again if the order changes meanwhile, because the items' committed units must match the order. */
+async function readOrderCopy(services: ReadServices, number: OrderNumber): Promise<OrderCopy> {
+  for (let attempt = 0; attempt < readAttemptsMax; attempt++) {
+    const reads = await TableReads.open(services);
+    const parts = linePartsOf((await reads.order(number))?.order.lines ?? []);
+    const items = [...(await reads.itemsWithIds(new Set(parts.map(({ id }) => id)))).values()];
+    const locations = await reads.locations();
+    const state = await (await TableReads.open(services)).order(number);
+    const rows = [state?.order, state?.cancellation, state?.returns?.at(-1), state?.events?.at(-1)];
+    if (rows.every((row) => row === undefined || row.position <= reads.position))
+      return { position: reads.position, state, items, locations };
+  }
+  throw new TableUnavailable();
+}
+
+async function answerDryRun({ context, http }: Call, command: RefundingCommand): Promise<void> {
+  const { rules } = context.replicas;
+  const early = rulesVersionProblem(rules, Math.max(journalSince, requiredRules(command)));
+  if (early || !rules) return rejectRequest(http, early ?? unreadable);
+  const copy = await readOrderCopy(context, command.order);
+  const definition = context.config.market as MarketDefinition;
+  const reply = decideOnCopy(copy, { definition, rules: rules.version, at: Date.now() }, command);
+  const headers = addPositionHeader([], copy.position);
+  return reply.kind === "refused"
+    ? respondProblem(http, refusalToProblem(context, reply.refusal), headers)
+    : respond(http, 200, renderResult(context, { reply }), headers);
+}
+
+export function submitOrDryRun(
+  call: Call<unknown, { readonly dryRun?: boolean }, { readonly note?: string | undefined }>,
+  command: RefundingCommand,
+): void {
+  if (!call.query.dryRun) return submit(call, command, { note: call.body.note });
+  return void answerDryRun(call, command).catch(failureResponder(call, unreadable));
+}

@@ -1,0 +1,144 @@
+/** The HTTP route that exchanges units of an order for other goods. */
+
+import { parseHash } from "../../../../lib/hash128.ts";
+import { featureApi } from "../../../http/feature-api.ts";
+import { allowOperators } from "../../../http/request/caller.ts";
+import { rejectRequest } from "../../../http/request/http-context.ts";
+import { route, submit } from "../../../http/route.ts";
+import { flag, integerIn, text } from "../../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  field,
+  Invalid,
+  invalid,
+  mustBe,
+  object,
+  optional,
+  publishAs,
+} from "../../../http/schemas/reader.ts";
+import { data, integer } from "../../../http/schemas/replies.ts";
+import { invalidTicketError, withAdmission } from "../../waiting-room/ticket.ts";
+import { metadataField } from "../fields/detail-fields.ts";
+import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import {
+  readReturn,
+  returnedLines,
+  returnFields,
+  writeOffWithLocationSchema,
+} from "../fields/return-fields.ts";
+import { orderPathParameter, placedOrderReply, secret } from "../fields/schemas.ts";
+import { amountFields, lineList, linesSchema, purchaseFields, readOrder } from "../placing/order-body.ts";
+import { orderCounter } from "../placing/place-order.ts";
+
+const exchangeFields = {
+  return: returnedLines,
+  ...returnFields,
+  lines: publishAs(lineList, { extends: linesSchema("buy") }),
+  // An absent text is inherited, so `null` could not mean "none".
+  reference: optional(
+    describe("The id of the payment for the difference. Default: the old order's reference.", text),
+  ),
+  customer: optional(describe("Default: the old order's customer.", text)),
+  metadata: optional(metadataField),
+  ...purchaseFields,
+  ...amountFields,
+  differenceMinor: optional(
+    describe(
+      "What the buyer is to pay, or to get if negative. If it is another amount, nothing happens.",
+      integerIn(-Number.MAX_SAFE_INTEGER),
+    ),
+  ),
+  offer: optional(
+    describe(
+      "The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it.",
+      field(
+        { extends: secret },
+        (id) => (typeof id === "string" && parseHash(id)) || mustBe("an offer's id", id),
+      ),
+    ),
+  ),
+  paidElsewhere: optional(
+    describe(
+      "Whether the difference, in either direction, is paid outside the payment provider, as in cash.",
+      flag,
+    ),
+  ),
+  ...orderChangeFields,
+};
+
+const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) => {
+  const [returned, order] = [readReturn(body.return, body), readOrder(body)];
+  if (returned instanceof Invalid) return returned;
+  if (order instanceof Invalid) return order;
+  const { side: _, ...purchase } = order;
+  const { differenceMinor, offer, note, paidElsewhere } = body;
+  if (paidElsewhere && purchase.reference !== undefined)
+    return invalid(
+      '"reference" names a payment at the provider, so it cannot be combined with "paidElsewhere"; put your text in "note"',
+    );
+  if (offer && purchase.sourcing)
+    return invalid(
+      '"offer" cannot be combined with "from" or "split", because the offer already determines which locations the units come from; leave out "from" and "split"',
+    );
+  return {
+    request: {
+      returned,
+      ...purchase,
+      ...(offer && { offer }),
+      ...(paidElsewhere && { paidElsewhere }),
+      ...preconditionOf(body),
+      ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
+    },
+    note,
+  };
+});
+
+export const api = featureApi({
+  routes: [
+    route("POST /orders/:number/exchange", {
+      summary:
+        "Return units of an order and place a new order in one step, or do neither. With another `customer`, it hands units on. The reply is the new order.",
+      allow: allowOperators("checkout"),
+      parameter: orderPathParameter,
+      body: annotate(newExchangeSchema, {
+        title: "NewExchange",
+        not: {
+          anyOf: [
+            writeOffWithLocationSchema,
+            { required: ["paidElsewhere", "reference"], properties: { paidElsewhere: { const: true } } },
+          ],
+        },
+        examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
+      }),
+      reply: data(placedOrderReply),
+      errors: [invalidTicketError],
+      changes: { commands: ["exchange"], counter: orderCounter },
+      handle(call) {
+        const request = withAdmission(call.context, call.body.request);
+        if ("status" in request) return rejectRequest(call.http, request);
+        return submit(
+          call,
+          { kind: "exchange", order: call.parameter, ...request },
+          { note: call.body.note },
+        );
+      },
+    }),
+  ],
+  refusals: {
+    "offer-mismatch": {
+      status: 409,
+      meaning: "The `offer` of an exchange is not an offer of its lines to its customer.",
+      message:
+        "The field offer does not name a waiting-list offer of exactly these lines to this customer, so nothing was exchanged. Compare the offer's customer, items, quantities and prices with the exchange.",
+    },
+    "difference-changed": {
+      status: 409,
+      meaning: "The exchange has another `differenceMinor` than the request expects.",
+      facts: { differenceMinor: integer },
+      message: ({ differenceMinor }) =>
+        `The price difference of this exchange (differenceMinor) is ${differenceMinor}, not the amount in the request, so nothing was exchanged. Send that amount if the buyer agrees, or change the adjustments.`,
+    },
+  },
+});

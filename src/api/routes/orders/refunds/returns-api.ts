@@ -1,0 +1,95 @@
+/** The HTTP route that records a return of some units of an order. */
+
+import { featureApi } from "../../../http/feature-api.ts";
+import { allowOperators } from "../../../http/request/caller.ts";
+import { route } from "../../../http/route.ts";
+import { annotate, convert, Invalid, object } from "../../../http/schemas/reader.ts";
+import { data, integer, string } from "../../../http/schemas/replies.ts";
+import { quantityErrorFields, quote, unitsText } from "../../items/refusals.ts";
+import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import {
+  paidElsewhereFields,
+  readReturn,
+  returnedLines,
+  returnFields,
+  writeOffWithLocationSchema,
+} from "../fields/return-fields.ts";
+import { orderPathParameter, orderReply, returnInFeed } from "../fields/schemas.ts";
+import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
+
+const returnBody = convert(
+  object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...orderChangeFields }),
+  (body) => {
+    const returned = readReturn(body.lines, body);
+    const { note, paidElsewhere } = body;
+    return returned instanceof Invalid
+      ? returned
+      : {
+          returned: {
+            ...returned,
+            ...(paidElsewhere !== undefined && { paidElsewhere }),
+            ...preconditionOf(body),
+          },
+          note,
+        };
+  },
+);
+
+export const api = featureApi({
+  routes: [
+    route("POST /orders/:number/return", {
+      summary:
+        "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
+      allow: allowOperators("checkout"),
+      parameter: orderPathParameter,
+      query: dryRunQuery,
+      body: annotate(returnBody, {
+        title: "NewReturn",
+        not: writeOffWithLocationSchema,
+        examples: [{ lines: [{ line: 0, quantity: 1 }] }],
+      }),
+      reply: data(orderReply),
+      changes: {
+        commands: ["return-units"],
+        counter: { name: "bazaar_returns_total", help: "Answered returns of units by outcome." },
+      },
+      handle: (call) =>
+        submitOrDryRun(call, { kind: "return-units", order: call.parameter, ...call.body.returned }),
+    }),
+  ],
+  refusals: {
+    "return-ambiguous": {
+      status: 409,
+      meaning: "The line has both shipped and unshipped units. Say in `fulfilled` which are returned.",
+      facts: { line: integer, fulfilled: integer, unfulfilled: integer },
+      message: ({ line, fulfilled, unfulfilled }) =>
+        `Line ${line} has ${fulfilled} shipped and ${unfulfilled} unshipped units. Set its "fulfilled" to true or false.`,
+    },
+    "refund-too-large": {
+      status: 409,
+      meaning: "Refunds would exceed what was paid. `available` says how much is left.",
+      facts: { requested: integer, available: integer },
+      message: ({ requested, available }) =>
+        `Refunds cannot exceed what was paid, so refundMinor can be at most ${available}, not ${requested}. If another refund of this order is too high, correct that one first.`,
+    },
+    "return-too-large": {
+      status: 409,
+      meaning: "The buyer has fewer units of this line. `available` says how many.",
+      facts: { line: integer, ...quantityErrorFields },
+      message: ({ line, requested, available }) =>
+        `Line ${line} has ${unitsText(available)} that can still be returned, not ${requested}. Lines are numbered from 0.`,
+    },
+    "write-off-too-large": {
+      status: 409,
+      meaning: "The location in `missingAt` has fewer units on hand than are said to be missing there.",
+      facts: { line: integer, location: string, ...quantityErrorFields },
+      message: ({ line, location, requested, available }) =>
+        `${quote(location)} has ${unitsText(available)} for line ${line} on hand, so ${requested} cannot be missing there. Set "missingAt" to the location that GET /to-ship/{number} shows for the units.`,
+    },
+  },
+  changes: {
+    "units-returned": {
+      returned: returnInFeed,
+    },
+  },
+});

@@ -1,0 +1,194 @@
+/** The HTTP routes that record shipments (fulfillments), undo them, and correct their tracking texts. */
+
+import { itemId } from "../../../../lib/units.ts";
+import type { OrderHistory } from "../../../../market/tables/rows.ts";
+import { requestLimits } from "../../../../market/values/request-limits.ts";
+import { featureApi } from "../../../http/feature-api.ts";
+import { describeValue } from "../../../http/request/problem.ts";
+import { type AnyCall, route, submit } from "../../../http/route.ts";
+import { anyText, integerIn, text } from "../../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  list,
+  object,
+  optional,
+  optionalOrNull,
+} from "../../../http/schemas/reader.ts";
+import { integer, nullable, string } from "../../../http/schemas/replies.ts";
+import { quantityErrorFields, unitsText } from "../../items/refusals.ts";
+import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import { distinctLinesSchema, lineUnitsFields } from "../fields/return-fields.ts";
+import { orderChangeCounter, orderRouteOptions } from "../refunds/amendments-api.ts";
+
+const pickedPart = convert(
+  object("a picked part", {
+    line: lineUnitsFields.line,
+    id: describe("The item's id.", integerIn(1, requestLimits.itemsMax)),
+    name: optionalOrNull(describe("Ignored.", anyText)),
+    sku: optionalOrNull(describe("Ignored.", anyText)),
+    quantity: integerIn(1, requestLimits.stockMax),
+    location: text,
+  }),
+  ({ line, id, quantity, location }) => ({ line, id: itemId(id), quantity, location }),
+);
+
+const newFulfillmentSchema = object("a fulfillment", {
+  lines: optional(
+    describe(
+      "By default all units that are still to ship.",
+      distinctLinesSchema(object("a shipped line", lineUnitsFields)),
+    ),
+  ),
+  location: optional(
+    describe(
+      "Where the parcel leaves. By default each unit leaves from where it is booked, or from the shelf that keeps a unit in its place.",
+      text,
+    ),
+  ),
+  parts: optional(
+    describe(
+      "Where the units were picked, as in the `parts` of `GET /to-ship`. List all parts of a line, or none. `location` applies to the other lines.",
+      list("parts", pickedPart, requestLimits.partsPerOrder),
+    ),
+  ),
+  tracking: optionalOrNull(describe("For example the carrier and the parcel's number.", text)),
+  ...orderChangeFields,
+});
+
+const fulfillmentBody = annotate(newFulfillmentSchema, {
+  title: "NewFulfillment",
+  examples: [{ tracking: "DHL 0034" }],
+});
+
+const trackingBody = annotate(
+  object("a change of tracking", { id: integerIn(1), tracking: nullable(text), ...orderChangeFields }),
+  {
+    title: "TrackingChange",
+    examples: [{ id: 1, tracking: "DHL 0035" }],
+  },
+);
+
+interface FulfillmentRouteOptions extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
+  /** Serializes an order as JSON for the reply. If omitted, the reply has all of the order's fields. */
+  readonly show?: (history: OrderHistory) => string;
+}
+
+/**
+ * Builds the fulfillment routes under `/orders` or `/to-ship`. Warehouse staff must not see prices, so they get the
+ * same routes under `/to-ship` with a reduced reply. That way each route has a single reply type.
+ */
+export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: FulfillmentRouteOptions) {
+  const onParcel = { ...orderRouteOptions, ...view };
+  const send = (call: AnyCall, command: Parameters<typeof submit>[1], note: string | undefined): void =>
+    submit(call, command, { note, ...(show && { renderer: { ...call.context.renderer, order: show } }) });
+  return [
+    route(`POST ${root}/:number/fulfillments`, {
+      ...onParcel,
+      summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
+      body: fulfillmentBody,
+      changes: { commands: ["fulfill"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, ...shipped } = call.body;
+        send(call, { kind: "fulfill", order: call.parameter, ...shipped }, note);
+      },
+    }),
+    route(`POST ${root}/:number/fulfillments/cancel`, {
+      ...onParcel,
+      summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
+      body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...orderChangeFields }), {
+        examples: [{ id: 1 }],
+      }),
+      changes: { commands: ["cancel-fulfillment"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, id } = call.body;
+        send(
+          call,
+          {
+            kind: "cancel-fulfillment",
+            order: call.parameter,
+            fulfillment: id,
+            ...preconditionOf(call.body),
+          },
+          note,
+        );
+      },
+    }),
+    route(`POST ${root}/:number/fulfillments/tracking`, {
+      ...onParcel,
+      summary: "Correct the tracking text of a fulfillment, or remove it with null.",
+      body: trackingBody,
+      changes: { commands: ["change-tracking"], counter: orderChangeCounter },
+      handle(call) {
+        const { note, id, tracking } = call.body;
+        const change = { order: call.parameter, fulfillment: id, ...(tracking !== null && { tracking }) };
+        send(call, { kind: "change-tracking", ...change, ...preconditionOf(call.body) }, note);
+      },
+    }),
+  ];
+}
+
+export const api = featureApi({
+  routes: fulfillmentRoutes("/orders", orderRouteOptions),
+  changes: { "units-rebooked": {} },
+  refusals: {
+    "not-at-location": {
+      status: 409,
+      meaning: "The location has fewer units on hand than the parcel takes.",
+      facts: { name: string, location: string, ...quantityErrorFields },
+      message: ({ name, location, requested, available }) =>
+        `The parcel takes ${requested} of ${describeValue(name)} from ${describeValue(location)}, which has only ${available} on hand. Leave out "location" and "parts" to ship from the shelves that have the units, or send the current "parts" of GET /to-ship/{number}. If the units did lie there, count that shelf first.`,
+    },
+    "parts-mismatch": {
+      status: 409,
+      meaning: "The `parts` of a line are not what the parcel takes for that line.",
+      facts: { line: integer },
+      message: ({ line }) =>
+        `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship/{number} does, or none.`,
+    },
+    "already-fulfilled": {
+      status: 409,
+      meaning: "In a table of parcels: the order has a fulfillment with this tracking text already.",
+      message: "The order has a fulfillment with this tracking text already.",
+    },
+    "tracking-erased": {
+      status: 409,
+      meaning: "In a table of parcels: the order's earlier tracking texts were erased with its customer.",
+      message:
+        "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled manually.",
+    },
+    "nothing-to-fulfill": {
+      status: 409,
+      meaning: "The order has no units to ship.",
+      message:
+        "This order has nothing to ship: its units were shipped or returned, or its items did not require shipping when it was placed.",
+    },
+    "fulfillment-too-large": {
+      status: 409,
+      meaning: "The line has fewer units to ship. `available` says how many.",
+      facts: { line: integer, ...quantityErrorFields },
+      message: ({ line, requested, available }) =>
+        `Line ${line} has ${unitsText(available)} left to ship, not ${requested}.`,
+    },
+    "fulfillment-not-found": {
+      status: 404,
+      meaning: "The order has no such fulfillment, or it was undone before.",
+      message:
+        "This order has no fulfillment with this id, or it was undone before. Look at the order's fulfillments.",
+    },
+    "fulfillment-returned": {
+      status: 409,
+      meaning: "Without this fulfillment, more units would have come back than were shipped.",
+      message:
+        'Returned units count against this fulfillment, so it cannot be undone. If they left in a parcel that is not recorded yet, record that one first, and try again. Otherwise record a return for the remaining units, with the "location" that has them, and "refundMinor": 0 if the buyer still gets them.',
+    },
+    "order-fulfilled": {
+      status: 409,
+      meaning: "The order has shipped units, which come back only by a return.",
+      facts: { line: integer },
+      message: ({ line }) =>
+        `Line ${line} has shipped units, so the order cannot be cancelled. Return them first, or undo the fulfillment if they were never sent.`,
+    },
+  },
+});
