@@ -14,9 +14,9 @@ import { type Call, route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { data, integer, page, reply, string } from "../../http/schemas/replies.ts";
 import { orderPathParameter } from "../orders/fields/schemas.ts";
+import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
 import { orderChangeCounter, orderRouteOptions } from "../orders/refunds/amendments-api.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
-import { readPurchase, readSharers } from "./read-purchase.ts";
 import { outcomeBody, paidField, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
 import { purchaseForApi, referencesBeforeCorrections } from "./shown-purchase.ts";
 

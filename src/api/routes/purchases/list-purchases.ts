@@ -13,7 +13,7 @@ import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 import { orderConditions, toOrderSelection } from "../orders/reading/order-conditions.ts";
-import { readPurchase, readSharers } from "./read-purchase.ts";
+import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
 import { purchaseForApi } from "./shown-purchase.ts";
 
 /** After this time, a page ends with the purchases found so far. */

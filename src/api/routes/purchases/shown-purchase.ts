@@ -26,7 +26,7 @@ import {
 } from "../../../market/money/purchase.ts";
 import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { referencesOf } from "./read-purchase.ts";
+import { referencesOf } from "../orders/reading/read-purchase.ts";
 import type { needReasons } from "./schemas.ts";
 
 /** The refunds and negative differences that are not marked as paid elsewhere. */

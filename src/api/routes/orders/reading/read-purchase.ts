@@ -1,16 +1,16 @@
 /** Reads a purchase's orders, and those that share its payments. Sharing is found here, so that a checkout pays nothing for it. */
-import type { OrderNumber } from "../../../lib/units.ts";
-import { changesAsOf } from "../../../market/changes/order-changes.ts";
-import { currentReference } from "../../../market/money/order-payment.ts";
+import type { OrderNumber } from "../../../../lib/units.ts";
+import { changesAsOf } from "../../../../market/changes/order-changes.ts";
+import { currentReference } from "../../../../market/money/order-payment.ts";
 import {
   collectPurchase,
   numbersOf,
   type PurchaseOrders,
   sharersMax,
-} from "../../../market/money/purchase.ts";
-import type { OrderState } from "../../../market/tables/rows.ts";
-import { connectorsSince } from "../../../market/versions.ts";
-import type { TableReads } from "../../http/exports/table-reads.ts";
+} from "../../../../market/money/purchase.ts";
+import type { OrderState } from "../../../../market/tables/rows.ts";
+import { connectorsSince } from "../../../../market/versions.ts";
+import type { TableReads } from "../../../http/exports/table-reads.ts";
 
 export const referencesOf = (states: readonly OrderState[]): readonly string[] => [
   ...new Set(states.flatMap((state) => currentReference(state) ?? [])),
