@@ -68,6 +68,8 @@ export interface PurchaseFilter {
   readonly order?: number;
   /** Also list refunds that no outcome confirms yet. */
   readonly unconfirmed?: boolean;
+  /** Also list purchases of which something is unpaid, or may be. They may have no `need`. */
+  readonly unpaid?: boolean;
   /** The `next` of the previous page. */
   readonly before?: number | string;
   readonly limit?: number;

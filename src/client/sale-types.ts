@@ -182,6 +182,8 @@ export interface SalesReportFilter {
   /** An IANA name, such as `Europe/Berlin`. */
   readonly timeZone?: string;
   readonly by?: "hour" | "day";
+  /** Also add up what is unpaid today of these orders. */
+  readonly unpaid?: boolean;
 }
 
 /** The sales of the orders in a date range, net of their later returns and cancellations. */

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 
-const commits = { "0.6": "e55185d0", "0.7": "68319336" } as const;
+const commits = { "0.6": "e55185d0", "0.7": "68319336", "0.8": "b680c0e6" } as const;
 type Release = keyof typeof commits;
 const root = join(import.meta.dirname, "../..");
 
