@@ -378,7 +378,7 @@ function copyCancellation(
 
 /** The command passes the reference on to the order's heirs again. */
 function copyPayment(
-  { order, paid, texts, digest, droppedSharer }: RecordedEvent<"payment-changed">,
+  { order, paid, texts, digest, droppedSharer, amountMinor }: RecordedEvent<"payment-changed">,
   { state, source, purchase }: CarryOverContext,
 ): CopiedCommand {
   const reference = textsUnlessErased(texts, state, source)?.reference;
@@ -392,6 +392,7 @@ function copyPayment(
       paid: paid ?? "provider",
       ...(paid === "provider" && id),
       ...(droppedSharer !== undefined && { droppedSharer }),
+      ...(amountMinor !== undefined && { amountMinor }),
     },
     isExact: true,
   };

@@ -253,7 +253,7 @@ export interface components {
             readonly reference?: string;
             readonly customer?: string;
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
-            /** @description What was paid: the goods and the adjustments. Absent: `totalMinor`. */
+            /** @description What was charged: the goods and the adjustments. Absent: `totalMinor`. */
             readonly grandTotalMinor?: number;
             /** @description What the cancellation refunds. The feed shows 0 if it was paid elsewhere. */
             readonly refundMinor?: number;
@@ -297,6 +297,8 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
+            /** @description All that was paid for it, if a request has stated the amount. */
+            readonly paidMinor?: number;
             /** @description The reference with which it was placed, if that was corrected. */
             readonly originalReference?: string;
             readonly exchange?: {
@@ -868,6 +870,8 @@ export interface components {
             readonly paid: "provider" | "elsewhere" | "unpaid";
             /** @description With `provider`: the payment's id. Without it, an exchange's order inherits its reference. */
             readonly reference?: string;
+            /** @description With `elsewhere` or a `reference`: all that was paid for this order, at most its charge. It replaces an earlier amount. By default that amount stays, or else the whole charge was paid. */
+            readonly amountMinor?: number;
             /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
@@ -1210,6 +1214,10 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
+                /** @description With `unpaid=true`: what is still unpaid today of this period's orders. */
+                readonly unpaidMinor?: number;
+                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
+                readonly unpaidUnknown?: number;
             };
             readonly periods: readonly {
                 /** Format: date-time */
@@ -1251,6 +1259,10 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
+                /** @description With `unpaid=true`: what is still unpaid today of this period's orders. */
+                readonly unpaidMinor?: number;
+                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
+                readonly unpaidUnknown?: number;
             }[];
             readonly bestSellers: readonly {
                 readonly id: number;
@@ -1312,6 +1324,10 @@ export interface components {
                     readonly sku?: string;
                 }[];
             };
+            /** @description The buyer has yet to pay some or all of it. The reply to a change omits this. */
+            readonly unpaid?: boolean;
+            /** @description Instead of `unpaid`: it is not recorded as fully paid, and what is open is not known. */
+            readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
             readonly dryRun: boolean;
@@ -1352,6 +1368,7 @@ export interface components {
             readonly unreferencedOrders: readonly number[];
             /** @description Orders that a restore dropped, or beyond the limit of 200. */
             readonly missingOrders: readonly number[];
+            readonly balance?: components["schemas"]["Balance"];
             /** @description The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
             readonly providerBalanceMinor?: number;
             /** @description The position of its last change of money, or of its last outcome. If it is absent, the market cannot record outcomes yet. */
@@ -1359,7 +1376,7 @@ export interface components {
             /** @description How each order was paid. */
             readonly payments?: readonly {
                 readonly order: number;
-                /** @description Its total, or an exchange's difference, which may be negative. */
+                /** @description The stated amount of its payment. Otherwise its total, or an exchange's difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
                  * @description `unstated` if it has no reference, or only an inherited one.
@@ -1367,12 +1384,16 @@ export interface components {
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
+                /** @description What the buyer has yet to pay for it, if anything. */
+                readonly unpaidMinor?: number;
+                /** @description True if it is not recorded as fully paid, and what is open is not known. */
+                readonly unpaidUnknown?: boolean;
             }[];
             /** @description The ids that `references` had before any correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it. */
             readonly formerReferences?: readonly string[];
             /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
             readonly sharedWith?: readonly number[];
-            /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not. */
+            /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not, less what payments with a stated amount have set off. */
             readonly payableMinor?: number;
             /** @description The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
             readonly confirmedMinor?: number;
@@ -1883,6 +1904,17 @@ export interface components {
         readonly FileWarning: {
             readonly warning: string;
             readonly line?: number;
+        };
+        readonly Balance: {
+            /**
+             * @description Who owes money for the purchase.
+             * @enum {string}
+             */
+            readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
+            /** @description What the buyer or the shop owes. It is positive. */
+            readonly amountMinor?: number;
+            /** @description What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this. */
+            readonly providerRefundsMinor?: number;
         };
         readonly LineSource: {
             readonly location: string;

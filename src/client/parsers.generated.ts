@@ -306,6 +306,7 @@ export const optionalOfOrder = {
   payoutNote: f.text,
   holdReference: f.text,
   paid: f.word<"provider" | "elsewhere" | "unpaid">,
+  paidMinor: f.integer,
   originalReference: f.text,
   exchange: f.nested(parseOrder_exchange),
   fulfillment: f.word<"unfulfilled" | "partial" | "fulfilled">,
@@ -467,6 +468,8 @@ export const optionalOfPackingOrder = {
   fulfillments: f.each(f.nested(parseFulfillment)),
   revision: f.integer,
   parcel: f.nested(parsePackingOrder_parcel),
+  unpaid: f.flag,
+  unpaidUnknown: f.flag,
 };
 
 export function parsePackingOrder(value: unknown) {
@@ -674,6 +677,8 @@ export const optionalOfSalesReport_total = {
   refundedMinor: f.number,
   netMinor: f.number,
   taxes: f.each(f.nested(parseSalesReport_total_taxes)),
+  unpaidMinor: f.number,
+  unpaidUnknown: f.number,
 };
 
 export function parseSalesReport_total(value: unknown) {
@@ -725,6 +730,8 @@ export const optionalOfSalesReport_periods = {
   refundedMinor: f.number,
   netMinor: f.number,
   taxes: f.each(f.nested(parseSalesReport_periods_taxes)),
+  unpaidMinor: f.number,
+  unpaidUnknown: f.number,
 };
 
 export function parseSalesReport_periods(value: unknown) {
@@ -760,8 +767,23 @@ export function parseSalesReport(value: unknown) {
   };
 }
 
+export const optionalOfBalance = {
+  amountMinor: f.integer,
+  providerRefundsMinor: f.integer,
+};
+
+export function parseBalance(value: unknown) {
+  const from = f.fields(value, "Balance");
+  return {
+    owedBy: f.word<"buyer" | "shop" | "nobody" | "unknown">(from, "owedBy"),
+    ...f.optionalFields(from, optionalOfBalance),
+  };
+}
+
 export const optionalOfPurchase_payments = {
   reference: f.text,
+  unpaidMinor: f.integer,
+  unpaidUnknown: f.flag,
 };
 
 export function parsePurchase_payments(value: unknown) {
@@ -811,6 +833,7 @@ export function parsePurchase_need(value: unknown) {
 }
 
 export const optionalOfPurchase = {
+  balance: f.nested(parseBalance),
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),
@@ -1138,6 +1161,7 @@ export function parseUnitsRebooked(value: unknown) {
 
 export const optionalOfPaymentChanged_payment = {
   reference: f.text,
+  amountMinor: f.integer,
 };
 
 export function parsePaymentChanged_payment(value: unknown) {

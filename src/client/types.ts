@@ -753,6 +753,7 @@ export type OrderEvent =
         readonly number: number;
         readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
         readonly reference?: string;
+        readonly amountMinor?: number;
       };
     }
   | { readonly kind: "purchase-settled"; readonly settled: { readonly number: number } }

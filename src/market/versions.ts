@@ -117,3 +117,6 @@ export const allocationsSince = 12;
  * - A change of an item's price records the former price.
  */
 export const connectorsSince = 13;
+
+/** From this version, a later payment can state its amount. */
+export const paidAmountsSince = 14;

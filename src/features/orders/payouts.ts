@@ -21,6 +21,7 @@ import {
   isErased,
   paymentWay,
   referenceDigest,
+  statedAmount,
 } from "../../market/money/order-payment.ts";
 import {
   latestOutcome,
@@ -49,7 +50,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { orderFields } from "../../market/values/field-codecs.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { connectorsSince } from "../../market/versions.ts";
+import { connectorsSince, paidAmountsSince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
 import { ifRevisionField } from "./if-revision.ts";
 import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
@@ -121,7 +122,12 @@ function recordPayment(
   transaction: Transaction,
   state: OrderState,
   paid: PaymentWay | undefined,
-  { reference, digest, droppedSharer }: PaymentId,
+  {
+    reference,
+    digest,
+    droppedSharer,
+    amountMinor,
+  }: PaymentId & { readonly amountMinor?: number | undefined },
   customer: string | undefined,
 ): OrderState {
   return recordEvent(transaction, state, {
@@ -134,6 +140,7 @@ function recordPayment(
     ...(paid && { paid }),
     ...(digest !== undefined && { digest }),
     ...(droppedSharer !== undefined && { droppedSharer }),
+    ...(amountMinor !== undefined && { amountMinor }),
   });
 }
 
@@ -151,16 +158,19 @@ function correctHeirs(transaction: Transaction, states: readonly OrderState[], c
 }
 
 /** Why an order cannot have been paid in this way. */
-function paymentObstacle(state: OrderState, way: PaymentWay | undefined) {
+function paymentObstacle(state: OrderState, way: PaymentWay | undefined, amountMinor: number | undefined) {
   if (state.order.side !== "buy") return "sell-order";
   if (way === undefined && state.order.details?.exchange === undefined) return "no-reference";
-  return way === "unpaid" && chargedAmount(state) < 0 ? "negative-difference" : undefined;
+  const chargedMinor = chargedAmount(state);
+  if (amountMinor !== undefined && amountMinor > chargedMinor) return "exceeds-charge";
+  return way === "unpaid" && chargedMinor < 0 ? "negative-difference" : undefined;
 }
 
 const setPayment = command({
   ...purchaseCommandDefaults,
   kind: "set-payment",
   code: 72,
+  since: ({ amountMinor }) => (amountMinor === undefined ? connectorsSince : paidAmountsSince),
   body: {
     ...purchaseBody,
     paid: choice(paymentWays),
@@ -172,11 +182,18 @@ const setPayment = command({
     /** Orders of other purchases that name a payment of this one. The change may unblock their payouts. */
     sharers: foundOrders(sharersMax),
     ...ifRevisionField,
+    amountMinor: optional(64, varint()),
   },
+  problem: ({ paid, reference, digest, amountMinor }) =>
+    amountMinor === undefined ||
+    paid === "elsewhere" ||
+    (paid === "provider" && (reference ?? digest) !== undefined)
+      ? undefined
+      : "an amount needs a payment",
   refusals: [
     ...purchaseCommandDefaults.refusals,
     refusal("payment-not-applicable", 73, {
-      obstacle: choice(["sell-order", "no-reference", "negative-difference"]),
+      obstacle: choice(["sell-order", "no-reference", "negative-difference", "exceeds-charge"]),
     }),
     refusal("order-erased", 74, {}),
   ],
@@ -184,10 +201,13 @@ const setPayment = command({
   decide(transaction, request) {
     const found = loadPurchase(transaction, request);
     if (found.reason !== undefined) return found;
-    const [{ named, states }, { order, paid, reference, sharers, droppedSharer }] = [found, request];
+    const [{ named, states }, { order, paid, reference, sharers, droppedSharer, amountMinor }] = [
+      found,
+      request,
+    ];
     const digest = reference === undefined ? request.digest : referenceDigest(reference);
     const way = paid === "provider" && digest === undefined ? undefined : paid;
-    const obstacle = paymentObstacle(named, way);
+    const obstacle = paymentObstacle(named, way, amountMinor);
     if (obstacle !== undefined) return { reason: "payment-not-applicable", obstacle } as const;
     // A payment's id would link the order to its erased customer again.
     if (reference !== undefined && isErased(named)) return { reason: "order-erased" } as const;
@@ -198,14 +218,17 @@ const setPayment = command({
     const isRedundant =
       way === paymentWay(named, parent) &&
       id.digest === currentDigest(named) &&
-      droppedSharer === droppedSharerOf(named);
+      droppedSharer === droppedSharerOf(named) &&
+      (amountMinor === undefined || amountMinor === statedAmount(named));
     if (!isRedundant || transaction.actor?.note !== undefined) {
-      correctHeirs(transaction, states, recordPayment(transaction, named, way, id, named.order.customer));
+      const corrected = recordPayment(transaction, named, way, { ...id, amountMinor }, named.order.customer);
+      correctHeirs(transaction, states, corrected);
       recordChange(transaction, payoutPrompted, { orders: [order, ...sharers] });
     }
     return replyWith(transaction, request);
   },
-  describe: ({ order, paid }) => `set the payment of order ${order} to "${paid}"`,
+  describe: ({ order, paid, amountMinor }) =>
+    `set the payment of order ${order} to "${paid}"${amountMinor === undefined ? "" : `, amount ${amountMinor}`}`,
 });
 
 const settleByHand = command({

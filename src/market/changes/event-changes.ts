@@ -117,8 +117,8 @@ export const paymentChanged = change({
   fields: eventFields.payment,
   personal: "texts",
   movements: () => [],
-  show: ({ order, paid = "unstated", texts }) =>
-    renderEvent("payment", order, { paid, reference: texts.reference }),
+  show: ({ order, paid = "unstated", texts, amountMinor }) =>
+    renderEvent("payment", order, { paid, reference: texts.reference, amountMinor }),
 });
 
 export const paymentErased = change({

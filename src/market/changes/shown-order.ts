@@ -2,7 +2,7 @@
 
 import type { BalanceStep } from "../money/allocation/order-balances.ts";
 import { grandTotal, paidElsewhereTotal, refundedTotal, refundSteps } from "../money/order-amounts.ts";
-import { currentReference, statedWay } from "../money/order-payment.ts";
+import { currentReference, statedAmount, statedWay } from "../money/order-payment.ts";
 import { withBreakdowns } from "../money/refund-breakdown.ts";
 import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
 import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
@@ -188,6 +188,7 @@ export function historyForApi(history: OrderHistory): object {
     payoutNote: payoutNote(history),
     holdReference,
     paid: statedWay(history),
+    paidMinor: statedAmount(history),
     originalReference: currentReference(history) === order.reference ? undefined : order.reference,
     exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
     fulfillment: fulfillmentStateOf(history),

@@ -57,3 +57,17 @@ export function paymentWay(history: OrderHistory, parent: OrderHistory | undefin
 /** The order's total, or an exchange's difference, which may be negative. */
 export const chargedAmount = ({ order }: OrderHistory): number =>
   grandTotal(order) - (order.details?.exchange?.creditMinor ?? 0);
+
+/** All that was paid for the order, if staff have stated it. It stands until they state another, or withdraw the payment. */
+export const statedAmount = (history: OrderHistory): number | undefined =>
+  eventsOfKind(history, "payment-changed").findLast(
+    ({ paid, amountMinor }) => amountMinor !== undefined || paid === undefined || paid === "unpaid",
+  )?.amountMinor;
+
+/** The amount of the order's payment, whether it was made or not: the stated one, or else the charge. */
+export const paymentAmount = (history: OrderHistory): number =>
+  statedAmount(history) ?? chargedAmount(history);
+
+/** The part of the charge that staff have recorded as not paid. Refunds may have been set off against it. */
+export const uncollectedAmount = (history: OrderHistory): number =>
+  chargedAmount(history) - (statedWay(history) === "unpaid" ? 0 : paymentAmount(history));

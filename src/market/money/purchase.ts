@@ -6,6 +6,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
+import { uncollectedAmount } from "./order-payment.ts";
 import { withAllocations } from "./refund-breakdown.ts";
 
 export const purchaseOrdersMax = 200;
@@ -48,6 +49,27 @@ export async function collectPurchase(
     }
   }
   return { states: states.sort((a, b) => a.order.number - b.order.number), missingOrders };
+}
+
+/** The purchase's orders as they were just before a position. */
+export function statesBefore(states: readonly OrderState[], position: number): readonly OrderState[] {
+  const isEarlier = (row: { readonly position: number }): boolean => row.position < position;
+  return states
+    .filter(({ order }) => isEarlier(order))
+    .map(({ order, cancellation, returns = [], events = [] }) => ({
+      order,
+      cancellation: cancellation && isEarlier(cancellation) ? cancellation : undefined,
+      returns: returns.filter(isEarlier),
+      events: events.filter(isEarlier),
+    }));
+}
+
+/** The purchase's orders as they were before each statement about a payment, oldest first. */
+export function statesBeforeStatements(states: readonly OrderState[]): readonly (readonly OrderState[])[] {
+  const statements = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
+  return [...new Set(statements.map(({ position }) => position))]
+    .sort((a, b) => a - b)
+    .map((position) => statesBefore(states, position));
 }
 
 const newest = <Row extends { readonly position: number }>(rows: readonly Row[]): Row | undefined =>
@@ -99,5 +121,5 @@ export function isUnsettled(state: OrderState): boolean {
   if (state.order.side !== "buy") return false;
   const last = latestOutcome([state]);
   if (last === undefined) return lastMoneyChange([state]) > 0;
-  return !last.current || last.outcome !== "settled" || owedAmount(state) > 0;
+  return !last.current || last.outcome !== "settled" || owedAmount(state) > 0 || uncollectedAmount(state) > 0;
 }

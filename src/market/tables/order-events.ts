@@ -174,6 +174,8 @@ export const eventFields = {
     digest: optional(2, varint()),
     /** An order that named the same payment when a restore dropped it. */
     droppedSharer: optional(4, orderNumberField),
+    /** All that was paid for the order. Only the event of the request that stated it has it. */
+    amountMinor: optional(8, varint()),
   },
   /** `digest` stands for the reference with which the order was placed. */
   erased: { order: orderNumberField, digest: optional(1, varint()) },

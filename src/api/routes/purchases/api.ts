@@ -36,6 +36,8 @@ const obstacleMessages = {
     'This order has no earlier one whose payment it could inherit. Send the payment\'s id as "reference".',
   "negative-difference":
     'This exchange owes the buyer money, so the buyer had nothing to pay. Send "elsewhere" if they got it in another way, or "provider" to have it paid out.',
+  "exceeds-charge":
+    'The amount is more than this order charged: its total, or an exchange\'s difference. Leave "amountMinor" out if the whole charge was paid. Record a payment for several orders on each of them.',
 };
 
 export const api = featureApi({
@@ -150,7 +152,13 @@ export const api = featureApi({
     "payment-changed": {
       payment: describe(
         "How the order was paid.",
-        reply({ number: integer, paid: paidField }, { reference: string }),
+        reply(
+          { number: integer, paid: paidField },
+          {
+            reference: string,
+            amountMinor: describe("All that was paid for it, if this change stated the amount.", integer),
+          },
+        ),
       ),
     },
     "purchase-settled": {

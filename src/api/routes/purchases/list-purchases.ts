@@ -23,13 +23,17 @@ export const purchaseFilters = {
   customer: orderConditions.customer,
   order: parameter("Only the purchase of this order.", queryInteger(0, 10 ** 15 - 1)),
   unconfirmed: parameter("If true, also those with refunds that no outcome confirms yet.", queryBoolean),
+  unpaid: parameter(
+    "If true, also those with an order that is or may be unpaid. They may have no `need`.",
+    queryBoolean,
+  ),
   before: orderConditions.before,
   limit,
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
 
-/** Returns the order's purchase if that needs staff. A purchase is listed once, in the place of its newest candidate. */
-async function listedPurchase(
+/** Returns the order's purchase if the order is its newest candidate, so that a purchase is listed only once. */
+async function candidatePurchase(
   reads: TableReads,
   state: OrderState,
   { customer, order, unconfirmed }: Filter,
@@ -45,8 +49,7 @@ async function listedPurchase(
   if (!isCandidate(state)) return undefined;
   const purchase = await readPurchase(reads, state.order.number);
   if (purchase.states.findLast(isCandidate)?.order.number !== state.order.number) return undefined;
-  const shown = purchaseForApi(purchase, await readSharers(reads, purchase), unconfirmed);
-  return shown.need && shown;
+  return purchaseForApi(purchase, await readSharers(reads, purchase), unconfirmed);
 }
 
 async function hasAnyReference(reads: TableReads): Promise<boolean> {
@@ -69,12 +72,13 @@ async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean
   let usesReferences: boolean | undefined;
   for await (const { orders, next } of reads.newestOrders(selection, requestLimits.pageDefault)) {
     for (const state of orders) {
-      const shown = await listedPurchase(reads, state, filter);
+      const shown = await candidatePurchase(reads, state, filter);
       // A shop whose orders name no payments pays its refunds without a program, so a missing reference is no fault.
       const mayBeNormal =
         selection.unsettled && !filter.unconfirmed && shown?.need?.reason === "no-payment" && !shown.payout;
       if (mayBeNormal) usesReferences ??= await hasAnyReference(reads);
-      if (shown !== undefined && (!mayBeNormal || usesReferences)) data.push(shown);
+      const isUnpaid = filter.unpaid && shown?.payments.some((one) => one.unpaidMinor ?? one.unpaidUnknown);
+      if (shown && (isUnpaid || (shown.need && (!mayBeNormal || usesReferences)))) data.push(shown);
       if (data.length === limit || isLate()) return { data, next: `${state.order.number}` };
     }
     if (next !== undefined && isLate()) return { data, next: `${next}` };

@@ -1,4 +1,5 @@
 /** The requests and replies of the routes for purchases. */
+
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
 import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
 import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
@@ -14,6 +15,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { orderChangeFields } from "../orders/fields/if-revision.ts";
+import { balanceReply } from "../orders/fields/schemas.ts";
 
 export const needReasons = [
   "failed",
@@ -46,10 +48,20 @@ export const paidField = describe(
 const payment = reply(
   {
     order: integer,
-    amountMinor: describe("Its total, or an exchange's difference, which may be negative.", integer),
+    amountMinor: describe(
+      "The stated amount of its payment. Otherwise its total, or an exchange's difference, which may be negative.",
+      integer,
+    ),
     paid: paidField,
   },
-  { reference: string },
+  {
+    reference: string,
+    unpaidMinor: describe("What the buyer has yet to pay for it, if anything.", integer),
+    unpaidUnknown: describe(
+      "True if it is not recorded as fully paid, and what is open is not known.",
+      boolean,
+    ),
+  },
 );
 
 export const purchaseReply = namedSchema(
@@ -68,6 +80,7 @@ export const purchaseReply = namedSchema(
       ),
     },
     {
+      balance: balanceReply,
       providerBalanceMinor: describe(
         "The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
         integer,
@@ -86,7 +99,7 @@ export const purchaseReply = namedSchema(
         array(integer),
       ),
       payableMinor: describe(
-        "All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not.",
+        "All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not, less what payments with a stated amount have set off.",
         integer,
       ),
       confirmedMinor: describe(
@@ -134,16 +147,38 @@ export const paymentBody = annotate(
           text,
         ),
       ),
+      amountMinor: optional(
+        describe(
+          "With `elsewhere` or a `reference`: all that was paid for this order, at most its charge. It replaces an earlier amount. By default that amount stays, or else the whole charge was paid.",
+          integerIn(0),
+        ),
+      ),
       ...orderChangeFields,
     }),
-    (body) =>
-      body.paid === "provider" || body.reference === undefined
-        ? body
-        : invalid('"reference" names a payment at the provider; leave it out, or put your text in "note"'),
+    (body) => {
+      if (body.paid !== "provider" && body.reference !== undefined)
+        return invalid(
+          '"reference" names a payment at the provider; leave it out, or put your text in "note"',
+        );
+      if (body.amountMinor !== undefined && body.paid !== "elsewhere" && body.reference === undefined)
+        return invalid(
+          '"amountMinor" says what was paid; send it with "elsewhere", or with "provider" and a "reference"',
+        );
+      return body;
+    },
   ),
   {
     title: "PaymentChange",
-    not: { required: ["paid", "reference"], properties: { paid: { enum: ["elsewhere", "unpaid"] } } },
+    not: {
+      anyOf: [
+        { required: ["paid", "reference"], properties: { paid: { enum: ["elsewhere", "unpaid"] } } },
+        {
+          required: ["paid", "amountMinor"],
+          properties: { paid: { enum: ["provider", "unpaid"] } },
+          not: { required: ["reference"] },
+        },
+      ],
+    },
     examples: [{ paid: "elsewhere" }],
   },
 );

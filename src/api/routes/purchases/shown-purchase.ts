@@ -1,18 +1,22 @@
 /** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
 
-import { present } from "../../../lib/assert.ts";
-import type { Position } from "../../../lib/units.ts";
-import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import { payoutNote } from "../../../market/changes/shown-order.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { paidElsewhereTotal, refundableAmount, refundSteps } from "../../../market/money/order-amounts.ts";
+import { balanceOf, unpaidByOrder } from "../../../market/money/balance.ts";
+import { refundSteps } from "../../../market/money/order-amounts.ts";
 import {
-  chargedAmount,
   currentReference,
   droppedSharerOf,
+  paymentAmount,
   paymentWay,
-  statedWay,
 } from "../../../market/money/order-payment.ts";
+import {
+  confirmedAmount,
+  newlyPayableAmount,
+  payableAmount,
+  providerBalance,
+  wasEverPayable,
+} from "../../../market/money/payable.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -23,75 +27,34 @@ import {
   parentOf,
   purchaseVersion,
   sharersMax,
+  statesBeforeStatements,
 } from "../../../market/money/purchase.ts";
-import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { referencesOf } from "../orders/reading/read-purchase.ts";
 import type { needReasons } from "./schemas.ts";
 
-/** The refunds and negative differences that are not marked as paid elsewhere. */
-function payableAmount(states: readonly OrderState[]): number {
-  const refunds = states
-    .flatMap(refundSteps)
-    .filter((step) => !step.isPaidElsewhere && step.exchangedFor === undefined);
-  const charges = states.filter((state) => statedWay(state) !== "elsewhere").map(chargedAmount);
-  return sum(refunds.map(({ refundMinor }) => refundMinor)) - sum(charges.filter((amount) => amount < 0));
-}
-
-const statesBefore = (states: readonly OrderState[], position: Position): readonly OrderState[] =>
-  states
-    .filter(({ order }) => order.position < position)
-    .map((state) => ({ order: state.order, ...changesAsOf(state, (position - 1) as Position) }));
-
-/** What has become payable since the last settlement by hand. */
-function newlyPayableAmount(states: readonly OrderState[]): number {
-  const { position } = present(lastSettlementByHand(states), "a settlement");
-  return Math.max(0, payableAmount(states) - payableAmount(statesBefore(states, position)));
-}
-
-/** What was payable when a program last compared the books, if they agreed and the payments are still the same. */
-function confirmedAmount(states: readonly OrderState[]): number | undefined {
-  const compared = states
-    .flatMap((state) => eventsOfKind(state, "payout-recorded"))
-    .filter(({ cause }) => cause !== "transferring")
-    .sort((a, b) => a.position - b.position)
-    .findLast(({ outcome, amountMinor }) => outcome !== "unknown" || amountMinor > 0);
-  if (compared?.outcome !== "settled") return undefined;
-  const hasNewPayment = states
-    .filter((state) => chargedAmount(state) > 0)
-    .flatMap((state) => [state.order, ...eventsOfKind(state, "payment-changed")])
-    .some(({ position }) => position > compared.position);
-  const amount = payableAmount(statesBefore(states, compared.position));
-  return hasNewPayment || amount > payableAmount(states) ? undefined : amount;
-}
-
-const wasEverPayable = (states: readonly OrderState[]): boolean =>
-  payableAmount(states) > 0 || states.flatMap(refundSteps).some(({ kind }) => kind === "reversal");
-
 /** The references before each correction that may have followed or overtaken a transfer. */
-export function referencesBeforeCorrections(states: readonly OrderState[]): readonly string[] {
-  const corrections = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
-  const references = [...new Set(corrections.map(({ position }) => position))]
-    .sort((a, b) => a - b)
-    .map((position) => statesBefore(states, position))
-    .filter(wasEverPayable)
-    .flatMap(referencesOf);
-  return [...new Set(references)];
-}
+export const referencesBeforeCorrections = (states: readonly OrderState[]): readonly string[] => [
+  ...new Set(statesBeforeStatements(states).filter(wasEverPayable).flatMap(referencesOf)),
+];
 
-function figuresOf({ states, missingOrders }: PurchaseOrders, sharers: readonly number[]) {
+function figuresOf(purchase: PurchaseOrders, sharers: readonly number[]) {
+  const { states, missingOrders } = purchase;
   const dropped = states.flatMap((state) => droppedSharerOf(state) ?? []);
   const sharedWith = [...new Set([...dropped, ...sharers])].slice(0, sharersMax);
-  const payments = states.map((state) => ({
-    order: state.order.number,
-    amountMinor: chargedAmount(state),
-    paid: paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
-    reference: currentReference(state),
-  }));
-  // An exchange's credit counts as refunded in the old order, and as paid in the new one.
-  const balanceMinor =
-    sum(states.map((state) => refundableAmount(state) + paidElsewhereTotal(state))) -
-    sum(payments.map(({ paid, amountMinor }) => (paid === "elsewhere" ? amountMinor : 0)));
+  const balance = balanceOf(purchase, sharers.length > 0);
+  const unpaidAmounts = unpaidByOrder(purchase, balance);
+  const payments = states.map((state) => {
+    const unpaid = unpaidAmounts.get(state.order.number);
+    return {
+      order: state.order.number,
+      amountMinor: paymentAmount(state),
+      paid: paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
+      reference: currentReference(state),
+      unpaidMinor: unpaid === "unknown" ? undefined : unpaid,
+      unpaidUnknown: unpaid === "unknown" || undefined,
+    };
+  });
   const throughProvider = payments.filter(({ paid }) => paid === "provider" || paid === "unstated");
   const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
   return {
@@ -101,9 +64,10 @@ function figuresOf({ states, missingOrders }: PurchaseOrders, sharers: readonly 
       .filter((one) => one.amountMinor > 0 && !one.reference)
       .map(({ order }) => order),
     missingOrders,
+    balance,
     // Without this figure, every version of the client pays nothing.
     providerBalanceMinor:
-      missingOrders.length + sharedWith.length > 0 || settlement ? undefined : balanceMinor,
+      missingOrders.length + sharedWith.length > 0 || settlement ? undefined : providerBalance(states),
     version: purchaseVersion(states),
     payments,
     sharedWith,
@@ -174,14 +138,18 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   const { payout, payableMinor, settledByHand } = figures;
   if (owedMinor > 0 && !settledByHand) return { reason: "owed", amountMinor: owedMinor };
   if (payout?.current && payout.outcome === "settled") return undefined;
+  // Programs that record no outcomes may report in the order's metadata.
+  const noted: Need | undefined =
+    payout === undefined && states.some(payoutNote)
+      ? { reason: "noted", amountMinor: payableMinor }
+      : undefined;
+  if (figures.balance.owedBy === "nobody") return noted;
   const [reported, evident] = [reportedNeed(figures), evidentNeed(figures, states)];
   // One settlement by hand ends both, so neither may hide the other.
   if (reported?.reason === "late-failure" && evident !== undefined)
     return { ...reported, amountMinor: reported.amountMinor + evident.amountMinor };
-  const need = payout?.current ? (reported ?? evident) : (evident ?? reported);
+  const need = (payout?.current ? (reported ?? evident) : (evident ?? reported)) ?? noted;
   if (need !== undefined) return need;
-  // Programs that record no outcomes may report in the order's metadata.
-  if (payout === undefined && states.some(payoutNote)) return { reason: "noted", amountMinor: payableMinor };
   const amountMinor = openAmount(figures);
   return amountMinor > 0 ? { reason: "unconfirmed", amountMinor } : undefined;
 }

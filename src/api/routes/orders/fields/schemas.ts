@@ -3,6 +3,7 @@
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { orderNumber } from "../../../../lib/units.ts";
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
+import { debtors } from "../../../../market/money/balance.ts";
 import { adjustmentKinds } from "../../../../market/tables/order-details.ts";
 import { paymentWays, refundableParts } from "../../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../../http/request/problem.ts";
@@ -196,6 +197,20 @@ export const pickedParts = describe(
 export const fulfillmentFields = { id: integer, lines: array(reply(lineUnits)) };
 const parcelFields = { location: string, parts: pickedParts, tracking: string };
 
+export const balanceReply = namedSchema(
+  "Balance",
+  reply(
+    { owedBy: describe("Who owes money for the purchase.", stringEnum(...debtors)) },
+    {
+      amountMinor: describe("What the buyer or the shop owes. It is positive.", integer),
+      providerRefundsMinor: describe(
+        "What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this.",
+        integer,
+      ),
+    },
+  ),
+);
+
 export const orderOptionalFields = {
   adjustments: array(
     namedSchema(
@@ -212,7 +227,10 @@ export const orderOptionalFields = {
       ),
     ),
   ),
-  grandTotalMinor: describe("What was paid: the goods and the adjustments. Absent: `totalMinor`.", integer),
+  grandTotalMinor: describe(
+    "What was charged: the goods and the adjustments. Absent: `totalMinor`.",
+    integer,
+  ),
   refundMinor: describe("What the cancellation refunds. The feed shows 0 if it was paid elsewhere.", integer),
   refundId: describe("The id of the cancellation's refund.", integer),
   refundBreakdown: refundBreakdownSchema,
@@ -245,6 +263,7 @@ export const orderOptionalFields = {
   payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
   holdReference: describe("The reference of its hold, if the order has another.", string),
   paid: describe("How it was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
+  paidMinor: describe("All that was paid for it, if a request has stated the amount.", integer),
   originalReference: describe("The reference with which it was placed, if that was corrected.", string),
   exchange: reply(
     {

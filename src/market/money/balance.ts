@@ -1,0 +1,179 @@
+/**
+ * Says who owes whom how much for a purchase, or that this is not known. Replies, lists, reports and the back office
+ * show this answer, and compute none of their own. docs/amounts.md has examples.
+ */
+import type { OrderNumber } from "../../lib/units.ts";
+import type { OrderState } from "../tables/rows.ts";
+import { refundSteps } from "./order-amounts.ts";
+import {
+  chargedAmount,
+  currentDigest,
+  droppedSharerOf,
+  paymentAmount,
+  paymentWay,
+  statedWay,
+  uncollectedAmount,
+} from "./order-payment.ts";
+import { isPayable, payableDifference } from "./payable.ts";
+import {
+  lastMoneyChange,
+  lastSettlementByHand,
+  latestOutcome,
+  owedAmount,
+  type PurchaseOrders,
+  parentOf,
+  statesBefore,
+  statesBeforeStatements,
+} from "./purchase.ts";
+
+export const debtors = ["buyer", "shop", "nobody", "unknown"] as const;
+
+export interface Balance {
+  readonly owedBy: (typeof debtors)[number];
+  /** The debt of the buyer or the shop. It is positive. */
+  readonly amountMinor?: number;
+  /**
+   * What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds
+   * once the provider has refunded exactly this.
+   */
+  readonly providerRefundsMinor?: number;
+}
+
+type States = readonly OrderState[];
+type Outcome = NonNullable<ReturnType<typeof latestOutcome>>;
+
+const unknown: Balance = { owedBy: "unknown" };
+const nobody: Balance = { owedBy: "nobody" };
+
+/** In this file, a debt is positive if the buyer owes it, and negative if the shop does. */
+const balanceWith = (debtMinor: number): Balance =>
+  debtMinor === 0 ? nobody : { owedBy: debtMinor > 0 ? "buyer" : "shop", amountMinor: Math.abs(debtMinor) };
+
+/** What the provider should have received for the order. An unstated payment counts, as it does for payout programs. */
+const receivedByProvider = (state: OrderState): number =>
+  (statedWay(state) ?? "provider") === "provider" ? Math.max(0, paymentAmount(state)) : 0;
+
+const usesProvider = (states: States): boolean => states.some((state) => receivedByProvider(state) > 0);
+
+const hasUnstatedPayment = (states: States): boolean =>
+  states.some(
+    (state) => chargedAmount(state) > 0 && paymentWay(state, parentOf(states, state)) === undefined,
+  );
+
+/** What a charge or a refund adds to the debt, and to the money at the provider. */
+interface Entry {
+  readonly position: number;
+  debtMinor: number;
+  readonly receivedMinor: number;
+}
+
+/** The order's charge and refunds, as if each had been recorded rightly at once: a correction joins what it corrects. */
+function entriesOf(state: OrderState): readonly Entry[] {
+  const refunds = new Map<number, Entry>();
+  for (const step of refundSteps(state)) {
+    const original = refunds.get(step.corrects ?? step.freedBy ?? step.refundId);
+    const entry = original ?? { position: step.position, debtMinor: 0, receivedMinor: 0 };
+    if (isPayable(step)) entry.debtMinor -= step.refundMinor;
+    refunds.set(step.refundId, entry);
+  }
+  const charge: Entry = {
+    position: state.order.position,
+    debtMinor: uncollectedAmount(state) - payableDifference(state),
+    receivedMinor: receivedByProvider(state),
+  };
+  return [charge, ...new Set(refunds.values())];
+}
+
+/**
+ * Works out the debt from the market's records alone. A refund first lowers what the buyer owes, and the provider pays
+ * the rest as far as it holds money. The sequence matters, because a refund may have left before a later charge.
+ */
+function replayEntries(states: States): { readonly debtMinor: number; readonly refundsMinor: number } {
+  let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
+  for (const entry of states.flatMap(entriesOf).sort((a, b) => a.position - b.position)) {
+    debtMinor += entry.debtMinor;
+    heldMinor += entry.receivedMinor;
+    const refundMinor = Math.min(Math.max(0, -debtMinor), heldMinor);
+    debtMinor += refundMinor;
+    heldMinor -= refundMinor;
+    refundsMinor += refundMinor;
+  }
+  return { debtMinor, refundsMinor };
+}
+
+/** A refund that was withdrawn counts, because it may have been paid before. */
+function mayProviderHaveRefunded(states: States): boolean {
+  const hasWithdrawn = states
+    .flatMap(refundSteps)
+    .some((step) => step.kind === "reversal" && isPayable(step));
+  return usesProvider(states) && (hasWithdrawn || replayEntries(states).refundsMinor > 0);
+}
+
+const digestsOf = (states: States): readonly number[] =>
+  states.flatMap((state) => currentDigest(state) ?? []);
+
+/** The balance while no payout program has compared the present figures with the provider's. */
+function recordedBalance(states: States): Balance {
+  const [{ debtMinor, refundsMinor }, named] = [replayEntries(states), digestsOf(states)];
+  const refundedEarlier = statesBeforeStatements(states).filter(mayProviderHaveRefunded).flatMap(digestsOf);
+  // The refunds of a payment that a correction has removed may have reached the buyer or a stranger.
+  if (refundedEarlier.some((digest) => !named.includes(digest))) return unknown;
+  const unconfirmed: Balance = { ...unknown, providerRefundsMinor: refundsMinor };
+  if (hasUnstatedPayment(states)) return refundsMinor > 0 && debtMinor >= 0 ? unconfirmed : unknown;
+  if (refundedEarlier.length === 0 && !mayProviderHaveRefunded(states)) return balanceWith(debtMinor);
+  return debtMinor === 0 ? unconfirmed : { ...balanceWith(debtMinor), providerRefundsMinor: refundsMinor };
+}
+
+/** The debt that a payout program found, if it could tell. */
+function reportedDebt({ outcome, amountMinor }: Outcome): number | undefined {
+  if (outcome === "settled") return 0;
+  if (outcome === "unknown" || amountMinor === 0) return undefined;
+  return outcome === "shortfall" ? amountMinor : -amountMinor;
+}
+
+/** `isShared` says whether an order of another purchase names one of this purchase's payments. */
+export function balanceOf({ states, missingOrders }: PurchaseOrders, isShared: boolean): Balance {
+  if (states[0]?.order.side === "sell") return nobody;
+  const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
+  if (settlement !== undefined)
+    return settlement.position > lastMoneyChange(states) && payout?.reason !== "late-failure"
+      ? nobody
+      : unknown;
+  const isInDoubt = (state: OrderState): boolean =>
+    droppedSharerOf(state) !== undefined || owedAmount(state) > 0;
+  if (isShared || missingOrders.length > 0 || states.some(isInDoubt)) return unknown;
+  if (payout === undefined) return recordedBalance(states);
+
+  const compared = statesBefore(states, payout.position);
+  // A program that finds no payment where there is none adds nothing to the records.
+  if (payout.reason === "no-payment" && !(usesProvider(compared) && usesProvider(states)))
+    return recordedBalance(states);
+  const debtMinor = reportedDebt(payout);
+  if (debtMinor === undefined) return unknown;
+  // What the provider lacks for an unstated payment may have been paid in another way.
+  if (payout.current) return debtMinor > 0 && hasUnstatedPayment(states) ? unknown : balanceWith(debtMinor);
+  // If the program found what the records do not explain, such as a failed transfer, only its next outcome can tell.
+  return debtMinor === replayEntries(compared).debtMinor ? recordedBalance(states) : unknown;
+}
+
+/**
+ * Spreads the buyer's debt over the orders that are not recorded as fully paid, newest first, because refunds are set
+ * off against the oldest charge. The map omits orders with nothing unpaid. Any rest of the debt was refunded in excess.
+ */
+export function unpaidByOrder(
+  { states }: PurchaseOrders,
+  balance: Balance,
+): ReadonlyMap<OrderNumber, number | "unknown"> {
+  const open = states.filter((state) => uncollectedAmount(state) > 0);
+  const awaitsOnlyRefunds = balance.providerRefundsMinor !== undefined && !hasUnstatedPayment(states);
+  if (balance.owedBy === "unknown" && !awaitsOnlyRefunds)
+    return new Map(open.map(({ order }) => [order.number, "unknown"]));
+  const unpaid = new Map<OrderNumber, number>();
+  let restMinor = balance.owedBy === "buyer" ? (balance.amountMinor ?? 0) : 0;
+  for (const state of open.toReversed()) {
+    const amountMinor = Math.min(restMinor, uncollectedAmount(state));
+    if (amountMinor > 0) unpaid.set(state.order.number, amountMinor);
+    restMinor -= amountMinor;
+  }
+  return unpaid;
+}
