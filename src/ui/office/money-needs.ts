@@ -1,104 +1,311 @@
-/** Says why a purchase's money needs staff, and what they can do about it. */
-import { formatDateTime } from "./days.ts";
-import type { Api, Office } from "./office.ts";
+/**
+ * Puts a purchase's balance into words, and chooses the remedies that staff are offered. Only `balance` may say who owes
+ * how much, or offer a remedy that moves money. `need` chooses the wording. money-remedies.ts has the remedies' requests.
+ */
+import { present, unreachable } from "../../lib/assert.ts";
+import type { Api, Office, Order } from "./office.ts";
+import { netPayment, type RefundRow, refundRows, returnedUnitsOfLine } from "./refund-preview.ts";
 
-export type Need = NonNullable<Api["Purchase"]["need"]>;
+type Purchase = Api["Purchase"];
+type Need = NonNullable<Purchase["need"]>;
+type Money = Office["money"];
 
-const markIt =
-  "mark it as paid elsewhere: a refund with “Correct”, an exchange's difference with “Edit payment” on the new order. If you paid only a part of one, settle by hand.";
-const payAgain = `Refund it in your provider's dashboard. Or pay it in another way, and ${markIt}`;
-const payByHand =
-  "Compare the refunds with what the buyer has got, pay the rest yourself, and settle by hand.";
+const remedyLabels = {
+  "record-payment": "Record payment",
+  "pay-another-way": "Pay another way",
+  chargeback: "A chargeback paid it",
+  "check-again": "Check again",
+  settle: "Settle by hand",
+  "remove-note": "Remove note",
+  "edit-payment": "Edit payment",
+  "cancel-order": "Cancel order",
+  "correct-refund": "Correct refund",
+  "record-refund": "Record as refund",
+  "open-order": "Open",
+} as const;
+export type RemedyKind = keyof typeof remedyLabels;
 
-const textsFor = (amount: string): Readonly<Record<Need["reason"], readonly [string, string]>> => ({
-  failed: [`A transfer failed, and the buyer is owed ${amount}.`, payAgain],
-  refused: [
-    `The provider refused to refund ${amount}.`,
-    `${payAgain} If a chargeback has paid it, only mark it.`,
-  ],
-  "exceeds-payments": [
-    `The buyer is owed ${amount} more than the provider has received.`,
-    `Pay it in another way, and ${markIt}`,
-  ],
-  shortfall: [
-    `The provider holds ${amount} too little.`,
-    "Record a missing payment with “Edit payment”, record a refund that was made in the dashboard, or correct one that is wrongly marked as paid elsewhere. If the buyer may keep the money, record it with “Refund”, so that the reports count it. Do not pay it again.",
-  ],
-  surplus: [
-    `The provider holds ${amount} too much, from a payment that exceeds the charge. Payouts wait.`,
-    "If the id is wrong, or also paid an exchange's difference, use “Edit payment”. If the buyer overpaid, refund this amount in the dashboard. If the payment covers something else too, pay the refunds yourself, and settle by hand.",
-  ],
-  underpaid: [
-    `The provider has received less than was charged, so the buyer may be owed ${amount}.`,
-    "Say with “Edit payment” how the rest was paid, or that it was not. If the buyer paid a wrong amount, even that out yourself, and settle by hand.",
-  ],
-  shared: [
-    `Another order has the same payment, so refunds of up to ${amount} wait.`,
-    "Use “Edit payment” on the order that has the wrong id; a copy was “not paid”. If one payment covers both, pay the refunds yourself, and settle by hand.",
-  ],
-  "no-payment": [
-    `The payment is unknown, so refunds of up to ${amount} may be unpaid.`,
-    "Say with “Edit payment” how the order was paid. If its customer is erased, check in your provider's dashboard what was refunded, pay the rest yourself, and settle by hand.",
-  ],
-  "missing-order": [
-    `An order of an exchange is missing, so the buyer may be owed up to ${amount}.`,
-    `If a restore has dropped it, look it up in dropped-orders.csv, and either place it again without charging for it, or refund its total. ${payByHand}`,
-  ],
-  reopened: [`It has changed since it was settled by hand, and ${amount} has become payable.`, payByHand],
-  "late-failure": [
-    `A transfer failed, which was not reported when this was settled by hand. With any refunds since, ${amount} may be owed.`,
-    "Pay what that settlement did not cover. Then settle by hand again.",
-  ],
-  "former-payment": [
-    `${amount} was refunded on a payment that this purchase no longer names. Payouts wait.`,
-    "If the old id was right, enter it again with “Edit payment”. Otherwise check in the dashboard who got that money, pay what the buyer is still owed, and settle by hand.",
-  ],
-  transferring: [
-    `The payout program has begun to pay up to ${amount}, and has not reported its end.`,
-    "Reload in a minute. If this stays, start the payout program again. Do not pay by hand before you have looked in your provider's dashboard.",
-  ],
-  owed: [
-    `The buyer is still owed ${amount}, because a refund was reversed.`,
-    "Press “Settle refund” on the order that has the reversed refund.",
-  ],
-  noted: [
-    "Your shop's program has left a note about the payout.",
-    "Follow the note on the order's page. If it stays afterwards, remove it with “Edit notes”.",
-  ],
-  unconfirmed: [
-    `No payout program has confirmed refunds of ${amount}.`,
-    "Let your shop's program run, or check in your provider's dashboard that they are paid.",
-  ],
-});
+export interface Remedy {
+  readonly kind: RemedyKind;
+  readonly label: string;
+  /** The order that the remedy changes or opens. It is the first order if the remedy concerns the whole purchase. */
+  readonly order: number;
+}
 
-type Facts = Pick<Api["Purchase"], "payments" | "payout" | "unreferencedOrders">;
+export interface Advice {
+  readonly sentence: string;
+  readonly remedies: readonly Remedy[];
+}
+
+/** A sentence and its remedies, before those that the purchase cannot take are dropped. */
+type Row = readonly [sentence: string, ...remedies: RemedyKind[]];
+
+const unstatedOrder = ({ payments = [] }: Partial<Purchase>): number | undefined =>
+  payments.find(({ paid, amountMinor }) => paid === "unstated" && amountMinor > 0)?.order;
+
+/** Only an erasure leaves a payment at the provider without its id. */
+const hasErasedPayment = ({ payments = [] }: Purchase): boolean =>
+  payments.some(({ paid, reference }) => paid === "provider" && reference === undefined);
+
+/** What the buyer has yet to pay for one order of the purchase. */
+export function unpaidOf({ payments = [] }: Purchase, order: number): number | "unknown" {
+  const payment = payments.find((each) => each.order === order);
+  return payment?.unpaidUnknown ? "unknown" : (payment?.unpaidMinor ?? 0);
+}
+
+function withProviderRefunds(sentence: string, balance: Purchase["balance"], money: Money): string {
+  if (balance?.providerRefundsMinor === undefined) return sentence;
+  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; refund what is missing only if no payout program runs.`.trim();
+}
+
+/** Says who owes whom how much. It is empty if the market has sent no balance. */
+export function balanceSentence(
+  {
+    balance,
+    payments = [],
+  }: { readonly balance?: Purchase["balance"]; readonly payments?: Purchase["payments"] },
+  money: Money,
+): string {
+  if (balance === undefined) return "";
+  const { owedBy, amountMinor = 0, providerRefundsMinor } = balance;
+  if (providerRefundsMinor !== undefined && unstatedOrder({ payments }) !== undefined)
+    return `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded.`;
+  const sentences = {
+    nobody: "Nothing is owed.",
+    buyer: `The buyer owes ${money(amountMinor)}.`,
+    shop: `You owe the buyer ${money(amountMinor)}.`,
+    unknown: providerRefundsMinor === undefined ? "It is not known who owes what." : "",
+  };
+  return withProviderRefunds(sentences[owedBy], balance, money);
+}
+
+function buyerDebtRow({ payments = [] }: Purchase, amount: string, orders: readonly Order[]): Row {
+  if (!payments.some(({ unpaidMinor }) => unpaidMinor))
+    return [
+      `The buyer owes ${amount}, which the provider refunded in excess or never received.`,
+      "record-refund",
+      "correct-refund",
+      "edit-payment",
+      "settle",
+    ];
+  const row: Row = [`The buyer owes ${amount}.`, "record-payment", "cancel-order"];
+  // A refund that is wrongly marked as paid elsewhere raises the debt.
+  return orders.some(({ paidElsewhereMinor }) => paidElsewhereMinor) ? [...row, "correct-refund"] : row;
+}
+
+/** Why the provider has not made a transfer that it has the money for, according to a current outcome. */
+export function transferProblem({ payout }: Purchase): "failed" | "refused" | undefined {
+  if (!payout?.current || payout.reason !== undefined) return undefined;
+  return payout.outcome === "failed" || payout.outcome === "refused" ? payout.outcome : undefined;
+}
+
+function shopDebtRow(purchase: Purchase, amount: string): Row {
+  const problem = transferProblem(purchase);
+  if (problem === undefined)
+    return [
+      `You owe the buyer ${amount}, which the provider cannot refund.`,
+      "pay-another-way",
+      "edit-payment",
+    ];
+  const cause = problem === "failed" ? "after a failed transfer" : "that the provider refused";
+  return [
+    `You owe the buyer ${amount} ${cause}, unless a chargeback has paid it.`,
+    "chargeback",
+    "pay-another-way",
+    "check-again",
+  ];
+}
 
 /** A program reports only that it cannot read the payments, so all ids are named unless one is missing. */
-function suspectPayments({ payments = [], unreferencedOrders }: Facts): string {
-  if (unreferencedOrders.length > 0) return `No id is stored for #${unreferencedOrders.join(", #")}.`;
-  const named = payments.filter(({ paid }) => paid === "provider");
-  return `Check ${named.map(({ order, reference }) => `“${reference}” on #${order}`).join(" and ") || "the ids"}.`;
+function noPaymentRow(purchase: Purchase, amount: string | false): Row {
+  const { unreferencedOrders, references } = purchase;
+  const cause =
+    unreferencedOrders.length > 0
+      ? `payment of #${unreferencedOrders.join(", #")} is unknown`
+      : `provider does not know payment “${references.join("” or “")}”`;
+  return [
+    amount ? `You may owe up to ${amount}, because the ${cause}.` : `The ${cause}.`,
+    hasErasedPayment(purchase) ? "settle" : "edit-payment",
+  ];
 }
 
-export function describeNeed({ reason, amountMinor }: Need, facts: Facts, money: Office["money"]) {
-  const { payments = [], payout } = facts;
-  const [problem, remedy] = textsFor(money(amountMinor))[reason];
-  const unpaidMinor = payments.reduce((sum, one) => sum + (one.paid === "unpaid" ? one.amountMinor : 0), 0);
-  if (reason === "shortfall" && amountMinor <= unpaidMinor)
-    return {
-      problem: `The buyer has not paid ${money(amountMinor)}.`,
-      remedy: "Collect it, and record it with “Edit payment”. Or cancel the order.",
-    };
-  if (reason === "no-payment")
-    return {
-      problem: amountMinor > 0 ? problem : "The provider does not know a payment's id.",
-      remedy: `${suspectPayments(facts)} ${remedy}`,
-    };
-  // A refund in the dashboard changes nothing in the market, so it may not wake the program.
-  if (payout && ["failed", "refused", "surplus"].includes(reason))
-    return {
-      problem,
-      remedy: `This was reported on ${formatDateTime(payout.at)}, so first check that nobody has refunded it since. ${remedy} To have it checked again, save “Edit payment” on the first order unchanged, with a note.`,
-    };
-  return { problem, remedy };
+const sharedRow = ({ sharedWith = [] }: Purchase, effect: string): Row => [
+  `${effect}, because the same payment is on #${sharedWith.join(", #")}.`,
+  "edit-payment",
+  "open-order",
+];
+
+/** The row for a need while the balance names no debt. */
+function needRow(
+  { reason, amountMinor }: Need,
+  purchase: Purchase,
+  money: Money,
+  orders: readonly Order[],
+): Row {
+  const [amount, unstated] = [money(amountMinor), unstatedOrder(purchase)];
+  switch (reason) {
+    case "shortfall":
+      return unstated === undefined
+        ? [`The provider lacks ${amount}, and it is not known who owes it.`, "edit-payment", "settle"]
+        : [`The provider lacks ${amount}, and it is not recorded how #${unstated} was paid.`, "edit-payment"];
+    case "failed":
+    case "refused":
+    case "exceeds-payments":
+      return [
+        `You may owe ${amount}, so check what the buyer has paid and got back.`,
+        "edit-payment",
+        "settle",
+      ];
+    case "surplus":
+      return [
+        `The provider holds ${amount} too much: refund it there, or correct the payment.`,
+        "edit-payment",
+        "check-again",
+      ];
+    case "underpaid":
+      return [`The provider got less than was charged, so you may owe up to ${amount}.`, "edit-payment"];
+    case "shared":
+      return sharedRow(purchase, `Refunds of up to ${amount} wait`);
+    case "no-payment":
+      return noPaymentRow(purchase, amountMinor > 0 && amount);
+    case "missing-order":
+      return [
+        `You may owe up to ${amount}, because order #${purchase.missingOrders[0]} of an exchange is missing.`,
+        "settle",
+      ];
+    case "reopened":
+      return amountMinor > 0
+        ? [`Refunds of ${amount} were recorded since you settled this by hand.`, "settle"]
+        : ["This has changed since you settled it by hand.", "settle"];
+    case "late-failure":
+      return [`You may owe ${amount}, because a transfer failed after you settled this.`, "settle"];
+    case "former-payment":
+      return [`${amount} was refunded on a former payment, so check who got it.`, "edit-payment", "settle"];
+    case "transferring":
+      return hasErasedPayment(purchase)
+        ? [
+            `A transfer of up to ${amount} was begun and no program can finish it, so check at your provider.`,
+            "settle",
+          ]
+        : [`The payout program is paying up to ${amount}, so do not pay it yourself.`];
+    case "owed":
+      return [`You may owe ${amount} from a reversed refund.`, "correct-refund"];
+    case "noted": {
+      const note = orders.find(({ payoutNote }) => payoutNote)?.payoutNote;
+      return [
+        note ? `Your program noted: “${note}”` : "Your program has left a note on the order.",
+        "remove-note",
+      ];
+    }
+    case "unconfirmed":
+      return purchase.balance?.providerRefundsMinor === undefined
+        ? [`No payout program has confirmed refunds of ${amount}.`, "check-again"]
+        : [balanceSentence(purchase, money), "check-again"];
+    default:
+      return unreachable(reason);
+  }
 }
+
+/** The reasons whose amounts come from a comparison with the provider, which any later change of money outdates. */
+const comparedReasons: readonly Need["reason"][] = [
+  "failed",
+  "refused",
+  "exceeds-payments",
+  "shortfall",
+  "surplus",
+  "underpaid",
+  "former-payment",
+];
+
+function rowFor(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
+  const { balance, need, payout, payments = [], sharedWith = [], settledByHand } = purchase;
+  if (balance?.amountMinor !== undefined) {
+    const debtRow = balance.owedBy === "buyer" ? buyerDebtRow : shopDebtRow;
+    const [sentence, ...remedies] = debtRow(purchase, money(balance.amountMinor), orders);
+    return [withProviderRefunds(sentence, balance, money), ...remedies];
+  }
+  if (need && payout?.current === false && comparedReasons.includes(need.reason))
+    return [
+      "This changed after the payout program last checked it, so wait for its next check.",
+      hasErasedPayment(purchase) ? "settle" : "check-again",
+    ];
+  if (need) return needRow(need, purchase, money, orders);
+  if (sharedWith.length > 0 && !settledByHand) return sharedRow(purchase, "No refund will be paid out");
+  const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
+  return (
+    doubtful && [
+      `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`,
+      "edit-payment",
+      "settle",
+    ]
+  );
+}
+
+const hasGoods = (order: Order): boolean =>
+  order.status === "filled" &&
+  order.lines.some(({ quantity }, line) => returnedUnitsOfLine(order, line) < quantity);
+
+/** The order on which a remedy acts, or undefined if the purchase cannot take that remedy. */
+function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]): number | undefined {
+  const { payments = [], sharedWith = [], settledByHand } = purchase;
+  const first = present(purchase.orders[0], "the first order");
+  switch (kind) {
+    case "check-again": {
+      // It restates the first payment, which would reopen a settlement, and end a sharing with a dropped order.
+      const isStated = (payments[0]?.paid ?? "unstated") !== "unstated" && !hasErasedPayment(purchase);
+      return isStated && !settledByHand && sharedWith.length === 0 ? first : undefined;
+    }
+    case "edit-payment":
+      return unstatedOrder(purchase) ?? payments.find(({ unpaidUnknown }) => unpaidUnknown)?.order ?? first;
+    case "cancel-order":
+      return orders.findLast((order) => hasGoods(order) && !order.lines.some(({ fulfilled }) => fulfilled))
+        ?.number;
+    case "record-refund":
+      return orders.findLast((order) => order.status === "filled" && netPayment(order) > 0)?.number;
+    case "correct-refund":
+      return (
+        orders.find(({ owedMinor }) => owedMinor) ??
+        orders.findLast(({ paidElsewhereMinor }) => paidElsewhereMinor) ??
+        orders.findLast((order) => standingRefunds(order).length > 0)
+      )?.number;
+    case "open-order":
+      return sharedWith[0];
+    case "record-payment":
+    case "pay-another-way":
+    case "chargeback":
+    case "remove-note":
+    case "settle":
+      return first;
+    default:
+      return unreachable(kind);
+  }
+}
+
+/** The refunds that the buyer is to get as money, oldest first. */
+export const standingRefunds = (order: Order): readonly RefundRow[] =>
+  refundRows(order).filter((row) => row.refundMinor > 0 && !row.reversedAt && row.exchangedFor === undefined);
+
+/**
+ * Returns undefined if the purchase does not need staff. `orders` are all orders of the purchase, oldest first. A list
+ * that shows only the sentence can omit them.
+ */
+export function adviceFor(
+  purchase: Purchase,
+  money: Money,
+  orders: readonly Order[] = [],
+): Advice | undefined {
+  const row = rowFor(purchase, money, orders);
+  if (row === undefined) return undefined;
+  const [sentence, ...kinds] = row;
+  const remedies = kinds.flatMap((kind) => {
+    const order = targetOf(kind, purchase, orders);
+    const label = kind === "open-order" ? `${remedyLabels[kind]} #${order}` : remedyLabels[kind];
+    return order === undefined ? [] : { kind, label, order };
+  });
+  return { sentence, remedies };
+}
+
+export const describeNeed = (need: Need, facts: Omit<Purchase, "orders">, money: Money) => ({
+  problem: rowFor({ ...facts, need, orders: [] }, money, [])?.[0],
+  remedy: "",
+});
