@@ -23,16 +23,14 @@ import { type PaymentProvider, type Payout, payOut } from "./pay-out.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
 import { Requester } from "./requester.ts";
-import { eachRow, pageMax } from "./results.ts";
+import { changeWaitSeconds, eachRow, pageMax } from "./results.ts";
+import { type RunPayoutsOptions, runPayouts } from "./run-payouts.ts";
 import type * as S from "./sale-types.ts";
 import { settlePayment } from "./settlement.ts";
 import type * as T from "./types.ts";
 
 /** The extra time that an export may take. */
 const exportExtraTimeMs = 120_000;
-
-/** The longest wait that the service allows for a long poll. Using it minimises the number of requests. */
-const changeWaitSeconds = 30;
 
 export class BazaarClient {
   readonly #api: Requester;
@@ -317,6 +315,14 @@ export class BazaarClient {
         reply.changedOrder,
       );
     return await payOut(() => this.purchase(number), provider, record ? send : undefined);
+  }
+
+  /**
+   * Pay out every refund as it is recorded, and record the outcomes (docs/payouts.md). The call never ends by itself,
+   * and survives outages of the market and the provider. It throws if its key lacks the scope `read` or `checkout`.
+   */
+  runPayouts(provider: PaymentProvider, options: RunPayoutsOptions): Promise<never> {
+    return runPayouts(this.#api, this, (order) => this.payOut(order, provider, { record: true }), options);
   }
 
   /** One page of the purchases whose money needs staff, the newest first. Requires the scope `read`. */

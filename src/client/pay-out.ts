@@ -32,7 +32,10 @@ export interface PaymentProvider {
    * After a correction, it is also called with the former `references`.
    */
   payments(purchase: Purchase): Promise<readonly ProviderPayment[] | undefined>;
-  /** Requests a refund. Must resolve if the provider refuses it or its key, and reject if the outcome is unknown. */
+  /**
+   * Requests a refund. Must resolve if the provider refuses it, and reject if the outcome is unknown. Resolves to
+   * `"key-in-use"` if the provider has seen the key with another amount or payment.
+   */
   refund(payment: string, amountMinor: number, idempotencyKey: string): Promise<unknown>;
   /** Records with a failed refund that staff have dealt with it, so that it no longer holds money back. */
   acknowledge(refund: string): Promise<unknown>;
@@ -207,8 +210,8 @@ const fingerprint = ({ version, references, unreferencedOrders }: Purchase): str
 interface Run {
   readonly provider: PaymentProvider;
   readonly record: RecordOutcome | undefined;
-  /** The keys of the requests that the provider has answered. */
-  readonly triedKeys: Set<string>;
+  /** The keys of the requests that the provider has answered, each with what `refund` returned. */
+  readonly triedKeys: Map<string, unknown>;
 }
 
 /** Makes the plan's transfer, or records its outcome. Returns whether the payout has ended. */
@@ -221,6 +224,11 @@ async function carryOut(
   const claimed = purchase.payout?.transferKey;
   const openKey = claimed !== undefined && triedKeys.has(claimed) ? undefined : claimed;
   const transferKey = openKey ?? formKey(payments);
+  // The key's first request may still be paid. The outcome `refused` would tell staff to pay it too.
+  if (transfer !== undefined && triedKeys.get(transferKey) === "key-in-use")
+    throw new Error(
+      "The provider has seen this transfer's key with another request, whose outcome is unknown. Try again later.",
+    );
   if (transfer === undefined || triedKeys.has(transferKey)) {
     for (const { id } of toAcknowledge) await provider.acknowledge(id);
     return await tryToRecord(record, purchase, {
@@ -237,8 +245,7 @@ async function carryOut(
       transferKey,
     })
   ) {
-    await provider.refund(transfer.payment, transfer.amountMinor, transferKey);
-    triedKeys.add(transferKey);
+    triedKeys.set(transferKey, await provider.refund(transfer.payment, transfer.amountMinor, transferKey));
   }
   return false;
 }
@@ -248,7 +255,7 @@ export async function payOut(
   provider: PaymentProvider,
   record?: RecordOutcome,
 ): Promise<Payout> {
-  const run: Run = { provider, record, triedKeys: new Set() };
+  const run: Run = { provider, record, triedKeys: new Map() };
   let found = await read();
   for (let round = 0; round < roundsMax; round++) {
     if (found.kind === "missing") return unknown("missing-order");

@@ -10,6 +10,9 @@ import type { ReplyFacts } from "./types.ts";
 /** The largest page size that the service allows. Using it minimises the number of requests. */
 export const pageMax = 1_000;
 
+/** The longest wait that the service allows for a long poll. Using it minimises the number of requests. */
+export const changeWaitSeconds = 30;
+
 type Parse<T> = (data: unknown) => T;
 
 type Field<Name extends string, T> = Readonly<Record<Name, T>>;

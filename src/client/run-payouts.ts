@@ -1,0 +1,149 @@
+/**
+ * Follows the change feed, and calls `payOut` for every purchase whose money has changed (docs/payouts.md).
+ *
+ * The law: a purchase whose payout throws delays no other, and is never forgotten. It is tried again at intervals, and
+ * the stored position stays before its change, so that a restart finds it too.
+ */
+import { ClientFailure } from "./failure.ts";
+import type { PurchaseFilter, PurchaseResult, PurchasesPage } from "./order-types.ts";
+import type { Payout } from "./pay-out.ts";
+import * as reply from "./replies.ts";
+import type { Requester } from "./requester.ts";
+import { changeWaitSeconds, eachRow, pageMax } from "./results.ts";
+import type { Change, OrdersPage } from "./types.ts";
+
+export interface RunPayoutsOptions {
+  /** Stores the program's place in the change feed. `read` returns `undefined` or "" before the first `write`. */
+  readonly position: {
+    read(): string | undefined | Promise<string | undefined>;
+    write(position: string): unknown;
+  };
+  /** The log position after which the program begins, at its first run and after a restore. The default is 0. */
+  readonly start?: number;
+  /** The pause before unfinished payouts are tried again. The default is a minute. */
+  readonly retryMs?: number;
+  /** Ends the call after the current purchase. The call then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called and awaited after each comparison, also if nothing was due. If it throws, the purchase is tried again. */
+  readonly onPayout?: (order: number, payout: Payout) => unknown;
+  /** Called for each error that the program survives, with the order if it concerns one. The default logs it. */
+  readonly onError?: (error: unknown, order?: number) => void;
+}
+
+/** The calls of the client that the loop needs. */
+interface Market {
+  orders(filter: { readonly limit: number }): Promise<OrdersPage>;
+  purchase(number: number): Promise<PurchaseResult>;
+  purchasesInNeed(filter: PurchaseFilter): Promise<PurchasesPage>;
+}
+
+/** The order whose money a change concerns. A changed payment is followed by a refund of 0, so it needs no case. */
+function orderToCompare(change: Change): number | undefined {
+  switch (change.kind) {
+    case "order-placed":
+      return change.order.exchange && change.order.number;
+    case "order-cancelled":
+      return change.order.number;
+    case "units-returned":
+      return change.returned.exchangedFor ?? change.returned.number;
+    case "order-refunded":
+      return change.refund.number;
+    case "refund-reversed":
+      return change.reversal.number;
+    case "change-carried":
+      return change.original.fulfillment ? undefined : change.original.number;
+    default:
+      // Any other change, such as a new address, must not pay refunds from before `start`.
+      return undefined;
+  }
+}
+
+/** Yields the orders of each purchase for which some program has claimed a transfer, and not reported its end. */
+async function* unfinishedTransfers(market: Market): AsyncGenerator<readonly number[]> {
+  // A market whose purchases have no version records no claims, and would answer the list with 503 until the deadline.
+  const [newest] = (await market.orders({ limit: 1 })).orders;
+  const found = newest && (await market.purchase(newest.number));
+  if (found?.kind !== "found" || found.purchase.version === undefined) return;
+  const listed = eachRow("purchases", (before) => market.purchasesInNeed(before ? { before } : {}));
+  // No program can finish a transfer whose references were erased.
+  for await (const { orders, payout, unreferencedOrders } of listed)
+    if (payout?.reason === "transferring" && unreferencedOrders.length === 0) yield orders;
+}
+
+const logError = (error: unknown, order?: number): void =>
+  console.error(
+    `${order === undefined ? "Payouts" : `The payout of order ${order}`} will be tried again: ${error}`,
+  );
+
+const hasStatus = (error: unknown, status: number): error is ClientFailure =>
+  error instanceof ClientFailure && error.status === status;
+
+export async function runPayouts(
+  api: Requester,
+  market: Market,
+  payOut: (order: number) => Promise<Payout>,
+  { position, start = 0, retryMs = 60_000, signal, onPayout, onError = logError }: RunPayoutsOptions,
+): Promise<never> {
+  let after = (await position.read()) || `${start}`;
+  let retryAtMs = 0;
+  /** The orders whose payout threw, oldest first, each with the position from which it was found. One entry per order. */
+  const waiting = new Map<number, string>();
+
+  async function pay(order: number): Promise<void> {
+    api.sender.checkOpen(signal);
+    try {
+      const payout = await payOut(order);
+      await onPayout?.(order, payout);
+      waiting.delete(order);
+    } catch (error) {
+      api.sender.checkOpen(signal);
+      // A key that lacks a scope would fail for every purchase.
+      if (hasStatus(error, 403)) throw error;
+      if (!waiting.has(order)) waiting.set(order, after);
+      onError(error, order);
+    }
+  }
+
+  async function retry(): Promise<void> {
+    try {
+      const retried = new Set(waiting.keys());
+      for (const order of retried) await pay(order);
+      for await (const orders of unfinishedTransfers(market))
+        if (orders[0] !== undefined && !orders.some((order) => retried.has(order))) await pay(orders[0]);
+    } finally {
+      retryAtMs = performance.now() + retryMs;
+    }
+  }
+
+  async function payNextPage(): Promise<void> {
+    const secondsLeft = Math.ceil((retryAtMs - performance.now()) / 1_000);
+    const wait = Math.max(0, Math.min(changeWaitSeconds, secondsLeft));
+    const { changes, next } = reply.changes(
+      await api.readCurrent("/changes", { after, limit: pageMax, wait }, { delayMs: 1_000 * wait, signal }),
+    );
+    for (const order of new Set(changes.flatMap((change) => orderToCompare(change) ?? []))) await pay(order);
+    after = next;
+  }
+
+  async function recover(error: unknown): Promise<void> {
+    if (hasStatus(error, 410) && error.next !== undefined) {
+      onError(error);
+      // A restore also drops the claims and outcomes of refunds that it keeps, so all purchases are compared again.
+      after = `${Math.min(start, Number(error.next))}`;
+      waiting.clear();
+      return;
+    }
+    api.sender.checkOpen(signal);
+    // An invalid position and a lacking scope are permanent. A 401 is not: a restore suspends keys until they are resumed.
+    if (hasStatus(error, 400) || hasStatus(error, 403)) throw error;
+    onError(error);
+    await api.sender.pauseAfterInterruption(signal);
+  }
+
+  for (;;) {
+    if (performance.now() >= retryAtMs) await retry().catch(recover);
+    await payNextPage().catch(recover);
+    const [oldest = after] = waiting.values();
+    await position.write(oldest);
+  }
+}
