@@ -41,7 +41,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   const open = async (place: string, name: string): Promise<void> => {
     await page.goto(`${market.url}/office#${place}`);
     await page.reload();
-    await page.getByRole("button", { name, exact: true }).click();
+    await page.getByRole("button", { name, exact: true }).first().click();
   };
   const signIn = async (key: string): Promise<void> => {
     await page.getByLabel("Your key").fill(key);
@@ -55,6 +55,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   };
   const proposes = (label: string, text: string) =>
     field(label).locator("option:checked", { hasText: text }).waitFor({ state: "attached" });
+  const pays = (way: string) => dialog.locator("[name=paid]").selectOption(way);
+  const told = (text: string | RegExp) => page.getByRole("status").getByText(text).waitFor();
   const review = async (screen?: string): Promise<string> => {
     await press("Review");
     await dialog.getByRole("table").first().waitFor();
@@ -86,6 +88,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   }
   await page.goto(`${market.url}/office`);
   await signIn(secret);
+  const dots = page.getByTitle("Work waits here");
+  await page.getByText("Nothing was sold").waitFor();
+  assert.equal(await dots.count(), 0);
 
   await t.test(
     "an exchange taxes the new item and the postage at the order's rate, and stays in the south",
@@ -96,9 +101,12 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("Shipping amount").fill("6.90");
       await proposes("Tax on the shipping", "VAT 19%, included");
       await proposes("New units from", "south");
+      await press("Review");
+      await dialog.getByText("The new items cost €32.00 more. Choose how").waitFor();
+      await pays("unstated");
       assert.match(
         await review("an exchange"),
-        /back into stock at south.*included€5\.73.*pays€32\.00.*from south/,
+        /back into stock at south.*included€5\.73.*Difference€32\.00.*from south/,
       );
       const { adjustments, lines } = await save("Exchange");
       assert.deepEqual(adjustments, [{ kind: "shipping", amountMinor: 690 }, vat(19, 463, 0), vat(19, 110)]);
@@ -112,7 +120,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await pick("New items", "Poster");
     await proposes("Tax on Poster", "VAT 19%, included");
     await field("Credit amount").fill("10");
-    assert.match(await review(), /The customer pays€19\.00/);
+    await pays("elsewhere");
+    assert.match(await review(), /Difference€19\.00/);
     assert.deepEqual((await save("Exchange")).adjustments, [vat(19, 463, 0)]);
   });
 
@@ -136,6 +145,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     "a manual order with two rates takes four inputs, and a changed price is not saved unseen",
     async () => {
       await open("/orders", "Create order");
+      await pays("elsewhere");
       for (const [name, rate] of Object.entries({ Book: 7, Poster: 19 })) {
         await pick("Items", name);
         await proposes(`Tax on ${name}`, "Choose the tax");
@@ -155,6 +165,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await pick("Items", "Poster");
     await field("Tax on Poster").selectOption("Type a tax …");
     await press("Add another tax");
+    await pays("elsewhere");
     for (const [row, [name, rate]] of Object.entries({ State: "4%", City: "1.31" }).entries()) {
       await field("Tax name").nth(row).fill(name);
       await field("Rate, such as 19%, or amount").nth(row).fill(rate);
@@ -178,10 +189,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await save("Refund");
     await open(`/orders/${number}`, "Correct");
     await field("Right amount").fill("0");
-    assert.match(
-      await review("a correction"),
-      /€72\.88 of the order's payment remains.*has €49\.90 too much/,
-    );
+    assert.match(await review("a correction"), /€72\.88 of the order's total remains.*Afterwards: /);
     await save("Correct");
     await open(`/orders/${number}`, "Cancel the order");
     assert.match(await review("a cancellation"), /Refund€72\.88.*2 × Pen: back into stock at south/);
@@ -213,7 +221,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   );
 
   await t.test(
-    "a change that overtakes the request refuses it, and a retry reports its own amount",
+    "a change that overtakes the request refuses it, and a retry reports the current balance",
     async () => {
       const number = await buy(["Poster"], []);
       const refund = (refundMinor: number) => api("POST", `orders/${number}/refunds`, { refundMinor });
@@ -228,7 +236,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       for (const amount of ["2", "20"]) await field("Refund amount").fill(amount);
       await review();
       await save("Refund");
-      assert.match((await status.textContent()) ?? "", /Refund €20\.00 with .* by itself\.$/);
+      assert.match((await status.textContent()) ?? "", /€21\.00 in all is to be refunded\.$/);
       await open(`/orders/${number}`, "Cancel the order");
       assert.match(await review(), /Refund€8\.00/);
       await page.route("**/cancel", (route) => refund(300).then(() => route.continue()), { times: 1 });
@@ -248,7 +256,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("E-book").fill("1");
       await field("Tax on Book").selectOption("VAT 7%, included");
       for (const units of ["0.5", "11", "1"]) await field("E-book").fill(units);
-      assert.match(await review(), /The customer pays€5\.00/);
+      await pays("elsewhere");
+      assert.match(await review(), /Difference€5\.00/);
       assert.equal((await save("Exchange")).lines[0].name, "Book");
       assert.deepEqual(wrong, []);
     },
@@ -279,7 +288,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       }
       await field("Another customer").fill("ida");
       await field("Address").fill("Ring 1");
-      await field("Reference").fill("pi_2");
+      await pays("provider");
+      await field("Payment's id").fill("pi_2");
       await field("Units of Box").fill("2");
       assert.match(await review(), /Box is 1 unit short/);
       await field("Units of Box").fill("1");
@@ -290,8 +300,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("Box").fill("1");
       await field("Refund amount").fill("0");
       await review();
-      await save("Return them");
-      await page.getByText("Nothing is to be refunded.").waitFor();
+      assert.equal((await save("Return them")).returns[1].refundMinor, 0);
     },
   );
 
@@ -333,13 +342,12 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     const order = await buyWineAndOil();
     await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }] });
     await api("POST", `${order}/refunds/reverse`, { refundId: 1 });
-    await api("PATCH", order, { metadata: { payout: "The transfer <re_1> of 89.00 failed." } });
     await enter(order, "Refund", { "Refund amount": "5" });
-    assert.match(await review(), /still owed €89\.00 afterwards/);
+    assert.match(await review(), /€89\.00 of a reversed refund stays open/);
     assert.equal((await save("Refund")).owedMinor, 8_900);
     assert.match(
       (await page.getByRole("region", { name: "Unsettled money" }).textContent()) ?? "",
-      /<re_1> of 89\.00 failed.*owed €89\.00/,
+      /You may owe €89\.00 from a reversed refund/,
     );
     await assertAccessible(page, "an open debt");
     await page.goto(`${market.url}/office#/orders`);
@@ -347,8 +355,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await page.getByRole("main").getByRole("button", { name: "Search" }).click();
     await page.getByRole("row").nth(2).waitFor({ state: "detached" });
     await page.getByRole("row", { name: /€89\.00 owed/ }).waitFor();
-    await enter(order, "Settle refund 1", {});
-    assert.match(await review(), /Refund €89\.00 with your payment provider/);
+    await enter(order, "Correct refund 1", {});
+    assert.match(await review(), /€94\.00 in all is to be refunded/);
     assert.equal((await save("Correct")).refundedMinor, 9_400);
     assert.deepEqual(await api("GET", "orders?owed=true"), []);
   });
@@ -360,7 +368,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
         const order = await buyWineAndOil();
         await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }], refundMinor: 959 });
         await enter(order, "Correct", { "Right amount": "95.90", Reference });
-        assert.match(await review(), /Goods€89\.00Shipping€6\.90.*Refund €86\.31 with/);
+        assert.match(await review(), /Goods€89\.00Shipping€6\.90.*€95\.90 in all/);
         await save("Correct");
         await enter(order, "Return units", { Oil: "1" });
         assert.match(await review(), /Refund€10\.70/);
@@ -381,14 +389,14 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       ] as const) {
         await enter(order, action, fields);
         await dialog.getByLabel("Paid elsewhere:").check();
-        assert.match(await review(), /do not pay it again/);
+        assert.doesNotMatch(await review(), /to be refunded|You owe/);
         const { paidElsewhereMinor, refundedMinor } = await save(button);
         assert.equal(paidElsewhereMinor, refundedMinor);
       }
       await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
       await page.getByTitle("Correct refund 1 ").click();
       await field("Right amount").fill("5");
-      assert.match(await review(), /also gets €45\.00.*Refund €45\.00 with/);
+      assert.match(await review(), /also gets €45\.00.*€45\.00 in all/);
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
     },
   );
@@ -439,13 +447,15 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await save("Correct");
     await page.getByTitle("Correct refund 2 ").click();
     await dialog.getByLabel("Allocate it anew").check();
-    assert.match(await review(), /Nothing is to be refunded/);
+    assert.match(await review(), /€64\.00 in all/);
     assert.equal((await save("Correct")).returnableMinor?.[1] ?? 5_400, 5_400);
   });
 
   await t.test("a telephone order's copy is warned of, listed, and resolved as not paid", async () => {
     const first = await api("POST", "orders", { ...teapot, reference: "pi_phone" });
-    await enter("orders", "Create order", { Reference: "pi_phone" });
+    await enter("orders", "Create order", {});
+    await pays("provider");
+    await field("Payment's id").fill("pi_phone");
     await pick("Items", "Teapot");
     await field("Tax on Teapot").selectOption("VAT 19%, included");
     const warning = new RegExp(`Order #${first.number} already has this payment's id`);
@@ -454,12 +464,12 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await api("POST", `orders/${number}/cancel`);
     await page.getByRole("link", { name: "Unsettled" }).click();
     await page
-      .getByRole("row", { name: new RegExp(`#${number} Another order has the same payment`) })
+      .getByRole("row", { name: new RegExp(`#${number} Refunds .* the same payment is on #${first.number}`) })
       .waitFor();
     await assertAccessible(page, "unsettled money");
     await enter(`orders/${number}`, "Edit payment", {});
     assert.match(await review("a payment"), warning);
-    await field("Paid").selectOption("not paid");
+    await pays("unpaid");
     await review();
     await save("Save");
     await unsettled.waitFor({ state: "detached" });
@@ -473,58 +483,126 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await enter(`orders/${first.number}`, "Exchange", { Teapot: "1" });
       await pick("New items", "Cup");
       await field("Tax on Cup").selectOption("VAT 19%, included");
-      await dialog.getByLabel("The difference is paid elsewhere").check();
+      await pays("elsewhere");
       await review("a difference in cash");
       const order = `orders/${(await save("Exchange")).number}`;
       assert.equal((await api("GET", `${order}/purchase`)).providerBalanceMinor, 6_400);
       await enter(order, "Edit payment", {});
       await field("Paid").selectOption("provider");
-      assert.match(await review(), /pay out up to €46\.00/);
+      assert.match(await review(), /may then pay the refunds/);
       await save("Save");
       await enter(order, "Erase the customer", {});
-      await dialog.getByText("No payout program has confirmed refunds of €46.00").waitFor();
+      await dialog.getByText("Refunds at your provider should total €46.00").waitFor();
       await assertAccessible(page, "an erasure");
       const { version } = await api("GET", `${order}/purchase`);
       await api("POST", `${order}/purchase/outcome`, { version, outcome: "failed", amountMinor: 4_600 });
       await page.reload();
-      await unsettled.getByText("A transfer failed, and the buyer is owed €46.00").waitFor();
+      await unsettled.getByText("You owe the buyer €46.00 after a failed transfer").waitFor();
       await assertAccessible(page, "a failed transfer");
+      await enter(order, "A chargeback paid it", { Amount: "10" });
+      await press("Review");
+      await dialog.getByText("The chargeback paid only a part").waitFor();
+      await press("Close");
       await unsettled.getByRole("button", { name: "Settle by hand" }).click();
-      await save("Nothing is owed");
+      await save("Settle for good");
+      await told("pay the other €36.00");
       await unsettled.waitFor({ state: "detached" });
       await page.getByText(/^settled by hand, /).waitFor();
     },
   );
 
-  await t.test("the advice fits how the order was paid", async () => {
-    const { number } = await api("POST", "orders", { ...teapot, reference: "pi_typo" });
-    const order = `orders/${number}`;
-    await page.goto(`${market.url}/office#/${order}`);
-    const advises = async (outcome: object, text: RegExp): Promise<void> => {
-      const { version } = await api("GET", `${order}/purchase`);
-      await api("POST", `${order}/purchase/outcome`, { version, amountMinor: 6_400, ...outcome });
-      await page.reload();
-      await unsettled.getByText(text).waitFor();
-    };
-    await advises({ outcome: "unknown", amountMinor: 0 }, new RegExp(`Check “pi_typo” on #${number}`));
-    await advises({ outcome: "failed" }, /reported on .* To have it checked again/);
-    await advises({ outcome: "shortfall" }, /keep the money, record it with “Refund”/);
-    await enter(order, "Edit payment", { Note: "Check again" });
-    await review();
-    assert.equal((await save("Save")).reference, "pi_typo");
-    assert.equal((await api("GET", `${order}/purchase`)).payout.current, false);
-    await api("POST", `${order}/payment`, { paid: "unpaid" });
-    await advises({ outcome: "shortfall" }, /has not paid €64\.00\. Collect it/);
-    await api("POST", `${order}/payment`, { paid: "elsewhere" });
-    await page.reload();
-    await enter(order, "Return units", { Teapot: "1" });
-    assert.match(await review(), /cannot refund €64\.00 of this\. Hand that over/);
-    await save("Return them");
-    await enter(order, "Correct", {});
-    await dialog.getByLabel("Paid elsewhere:").check();
-    assert.match(await review(), /has not paid these €64\.00/);
-    await save("Correct");
-  });
+  await t.test(
+    "an unpaid telephone order is marked everywhere, until what is open has been collected",
+    async () => {
+      await enter("orders", "Create order", { Address: "1 Old Road" });
+      await pick("Items", "Poster");
+      await field("Units of Poster").fill("3");
+      await field("Tax on Poster").selectOption("No tax");
+      assert.equal(await field("Paid").inputValue(), "");
+      await pays("unpaid");
+      await review();
+      const { number } = await save("Create order");
+      const order = `orders/${number}`;
+      await told("The buyer owes €87.00.");
+      await enter(order, "Cancel order", {});
+      assert.match(await review(), /Afterwards: Nothing is owed\./);
+      await enter(order, "Return units", { Poster: "1" });
+      assert.match(await review(), /Afterwards: The buyer owes €58\.00\./);
+      await save("Return them");
+      await enter(order, "Change address", { address: "2 New Road" });
+      await save("Save");
+      for (const [screen, mark] of Object.entries({
+        Orders: "Unpaid €58.00",
+        "To ship": "2 New Road.*Unpaid",
+        Unsettled: "The buyer owes €58.00",
+      })) {
+        await page.getByRole("link", { name: screen, exact: true }).click();
+        await page.getByRole("row", { name: new RegExp(`#${number} .*${mark}`) }).waitFor();
+      }
+      await page.getByRole("link", { name: "Overview" }).click();
+      await page.getByRole("link", { name: "7 days" }).click();
+      await page.getByText("Still unpaid today: €58.00").waitFor();
+      for (const hasText of ["To ship", "Unsettled"]) await dots.filter({ hasText }).waitFor();
+      await enter(order, "Record payment", {});
+      await pays("elsewhere");
+      await review("a later payment");
+      assert.equal((await save("Record payment")).paidMinor, 5_800);
+      await told("Nothing is owed.");
+      await unsettled.waitFor({ state: "detached" });
+
+      await enter(order, "Edit payment", { Amount: "50" });
+      await review();
+      await save("Save");
+      await told("The buyer owes €8.00.");
+    },
+  );
+
+  await t.test(
+    "an order whose payment cannot be saved is opened, and not offered for placing again",
+    async () => {
+      await enter("orders", "Create order", {});
+      await pick("Items", "Cup");
+      await field("Tax on Cup").selectOption("No tax");
+      await pays("elsewhere");
+      await review();
+      await page.route("**/payment", (route) => route.abort(), { times: 1 });
+      const { number } = await save("Create order");
+      await told("How it is paid may not be saved");
+      await page.getByRole("heading", { name: `Order #${number}` }).waitFor();
+    },
+  );
+
+  await t.test(
+    "a failed transfer is checked again, paid in another way, or ended by a chargeback",
+    async () => {
+      const order = `orders/${(await api("POST", "orders", { ...teapot, reference: "pi_fail" })).number}`;
+      const fail = async (amountMinor: number): Promise<void> => {
+        const { version } = await api("GET", `${order}/purchase`);
+        await api("POST", `${order}/purchase/outcome`, { version, outcome: "failed", amountMinor });
+      };
+      for (const refundMinor of [1_000, 2_000]) await api("POST", `${order}/refunds`, { refundMinor });
+      await fail(3_000);
+      await enter(order, "Check again", {});
+      await save("Check again");
+      await unsettled.getByText("wait for its next check").waitFor();
+      await fail(3_000);
+      await enter(order, "Pay another way", {});
+      await page.route("**/correct", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+      await press("Pay another way");
+      await dialog.getByText("It is not known whether this was done").waitFor();
+      await save("Pay another way");
+      await told("Now pay €30.00");
+      await api("POST", `${order}/refunds`, { refundMinor: 500 });
+      await fail(500);
+      await enter(order, "A chargeback paid it", { Amount: "34" });
+      await review();
+      await save("Record chargeback");
+      assert.partialDeepStrictEqual(await api("GET", order), {
+        refundedMinor: 6_400,
+        paidElsewhereMinor: 6_400,
+      });
+    },
+  );
 
   await t.test("drawn returns and refunds record the rows that they showed", async () => {
     const random = seededRandom(testSeed);
@@ -560,6 +638,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("Card").fill("1");
       await pick("New items", "Poster");
       await field("Tax on Poster").selectOption("VAT 19%, included");
+      await pays("unpaid");
       await review();
       assert.deepEqual((await save("Exchange")).adjustments, [vat(19, 463, 0)]);
     },

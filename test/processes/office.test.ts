@@ -206,7 +206,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await click("Return them", dialog);
     await dialog.getByText("It is not known whether this was done").waitFor();
     await click("Return them", dialog);
-    await told("1 unit returned. Refund €129.00");
+    await told(/^1 unit returned\. .*€129\.00/);
     await row(/^Returned 1 × Runner.*Marta too small/).waitFor();
     assert.equal((await api("GET", `orders/${number}`)).returns.length, 1);
     await looksRight("an order");
@@ -221,7 +221,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await click("Cancel the order");
     await click("Review", dialog);
     await click("Cancel the order", dialog);
-    await told("Refund €139.00");
+    await told("if it was paid, €139.00 in all is to be refunded");
     await row(/^Cancelled Refund of €139\.00/).waitFor();
     await click("Erase the customer");
     await click("Erase for good", dialog);
@@ -496,6 +496,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await dialog.getByLabel("Included in the price").check();
       await dialog.getByLabel("Tax name").fill("VAT");
       await dialog.getByLabel("Rate, such as").fill("19%");
+      await dialog.getByLabel("Paid").selectOption("not yet");
       await review(
         {
           "Shipping amount": "4,90",
@@ -507,7 +508,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       );
       await looksRight("a new order");
       await click("Create order", dialog);
-      await told("Collect €44.89");
+      await told("The buyer owes €44.89");
       await show("To ship");
       await row(/^Hoodie M \S+ default 2/).waitFor();
       await click("Select all");
@@ -527,11 +528,12 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await submit("Correct", { "Right amount": "0" });
       await row(/Shipping €4\.46.*€40\.90 replaced by 2/).waitFor();
       await submit("Refund", { "Refund amount": "4.90" });
-      await told("Refund €4.90");
+      await told("The buyer owes €39.99");
       await click("Exchange");
       await pick("New items", "Hoodie L");
+      await dialog.getByLabel("Difference paid").selectOption("not yet");
       // The refund was for the whole order, and €2.19 of it fell on the returned hoodie.
-      await review({ "Hoodie M": "1" }, /The customer pays€27\.19/);
+      await review({ "Hoodie M": "1" }, /Difference€27\.19/);
       await api("PATCH", "api/-/items/Hoodie L", { priceMinor: 2_400 });
       await click("Exchange", dialog);
       await dialog.getByText("The amounts have changed").waitFor();
@@ -541,12 +543,12 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       });
       const offer = await api("POST", "waiting-list", { name: "Hoodie L", customer: "erin@example.com" });
       await api("PATCH", "api/-/items/Hoodie L", { delta: 1 });
-      await review({ "Units of Hoodie L": "1" }, /The customer pays€2\.19/);
+      await review({ "Units of Hoodie L": "1" }, /Difference€2\.19/);
       await looksRight("the review of an exchange");
       await click("Exchange", dialog);
-      await told("Collect €2.19");
+      await told("The buyer owes €42.18");
       await click("Erase the customer");
-      await dialog.getByText(/Paid and not yet shipped: #\d+\./).waitFor();
+      await dialog.getByText(/Not yet shipped: #\d+\./).waitFor();
       await page.keyboard.press("Escape");
       const { order: exchanged } = await api("GET", `holds/${offer.id}`);
       assert.partialDeepStrictEqual((await api("GET", `orders/${exchanged}`)).adjustments, [

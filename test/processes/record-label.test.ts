@@ -156,6 +156,7 @@ test("a music shop sells a limited edition through the back office, from adding 
       await show("Orders");
       await enter("Create order", { Items: "Bundle L", Customer: "ann" });
       await dialog.getByLabel("Tax on Bundle L").selectOption("No tax");
+      await dialog.getByLabel("Paid").selectOption("elsewhere");
       await click("Review");
       await click("Create order", dialog);
       await sees('can have 0 more of "LP"');
@@ -171,6 +172,7 @@ test("a music shop sells a limited edition through the back office, from adding 
     });
     await dialog.getByLabel("Tax on Book").selectOption("VAT 7%, included");
     await dialog.getByLabel("Tax on Shirt M").selectOption("VAT 19%, included");
+    await dialog.getByLabel("Paid").selectOption("elsewhere");
     await click("Review");
     await save("Create order");
     await row(/^Shirt M.*VAT 19%, included €3\.58/);
@@ -211,7 +213,7 @@ test("a music shop sells a limited edition through the back office, from adding 
         await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
         await dialog.locator("select:invalid").waitFor({ state: "detached" });
         await click("Review");
-        await row("The customer pays €0.00");
+        await row("Difference €0.00");
         await save("Exchange");
       }
       await sees("1 × LP; 1 × Book; 1 × Shirt L");
@@ -233,7 +235,7 @@ test("a music shop sells a limited edition through the back office, from adding 
     await enter("Return units", { Book: "1" });
     await click("Review");
     await save("Return them");
-    await sees("Refund €13.41");
+    await sees("You owe the buyer €13.41, which");
   });
 
   await t.test(

@@ -23,7 +23,7 @@ function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Elem
         rows.length > 0 && (
           <p role="alert">
             <strong>
-              Paid and not yet shipped: {rows.map(({ number }) => `#${number}`).join(", ")}
+              Not yet shipped: {rows.map(({ number }) => `#${number}`).join(", ")}
               {next !== undefined && " and more"}.
             </strong>{" "}
             Ship or cancel these orders first, because an address in their metadata is erased too.

@@ -195,7 +195,7 @@ export async function previewExchange(
       return: asked.lines,
       ...newOrder,
       differenceMinor,
-      ...(values.differenceElsewhere && { paidElsewhere: true }),
+      ...(values.paid === "elsewhere" && { paidElsewhere: true }),
     },
     order,
     shown: { credit, purchase },

@@ -5,12 +5,18 @@ import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from 
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { type Api, hasConnectorRules, type OrderProps, useApiGet, useOffice } from "./office.ts";
-import { sharedPaymentWarning } from "./payment.tsx";
+import { sharedPaymentWarning, stateNewPayment, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
-import { prepare, RefundSummary, refundInstruction } from "./review.tsx";
+import { prepare, RefundSummary } from "./review.tsx";
 import { recordedTaxes } from "./tax-rates.ts";
+
+const differenceOptions = Object.entries({
+  "": "Choose …",
+  ...wayLabels,
+  unstated: "my shop's program collects it",
+});
 
 function NewUnitsFields({ order }: OrderProps): JSX.Element {
   const { request, caller } = useOffice();
@@ -43,17 +49,14 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
       )}
       {hasConnectorRules({ caller }) && (
         <Field
-          label="The difference is paid elsewhere: as cash or a bank transfer"
-          name="differenceElsewhere"
-          type="checkbox"
+          label="Difference paid"
+          name="paid"
+          options={differenceOptions}
+          hint="Needed if the new items cost more, or if you hand over cash"
         />
       )}
-      {!values.differenceElsewhere && (
-        <Field
-          label="Reference"
-          name="reference"
-          hint="The payment's id, if the customer pays a difference"
-        />
+      {(values.paid === "provider" || !hasConnectorRules({ caller })) && (
+        <Field label="Payment's id" name="reference" hint="If the new items cost more" />
       )}
       <Field label="Another customer" name="customer" hint="Only to hand the units on" />
       {values.customer && values.customer !== order.customer && (
@@ -72,9 +75,13 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       previewExchange(office, order.number, asked, values),
     );
     const { differenceMinor: difference, offer, from } = body;
+    if (difference > 0 && (values.paid === "" || (values.paid === "provider" && !values.reference)))
+      throw new Error(
+        `The new items cost ${money(difference)} more. ${values.paid ? "Enter the payment's id." : "Choose how that difference is paid."}`,
+      );
     const ending = [
       ["Credit for the returned units", 0 - shown.credit.refundMinor],
-      [difference < 0 ? "The customer gets back" : "The customer pays", Math.abs(difference), "total"],
+      ["Difference", difference, "total"],
     ] as const;
     return {
       summary: (
@@ -82,7 +89,7 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
           <RefundSummary shown={shown.credit} result="Credit" />
           <PurchaseSummary {...shown.purchase} ending={ending} />
           {body.paidElsewhere && (
-            <p>The difference is paid elsewhere, and not through your payment provider.</p>
+            <p>This records that the whole difference has changed hands, in cash or by bank transfer.</p>
           )}
           {await sharedPaymentWarning(office, values.reference, order.number)}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
@@ -91,13 +98,11 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
         </>
       ),
       async run() {
-        const { number } = await save();
-        const refund = body.paidElsewhere
-          ? `Pay the customer ${money(-difference)} yourself.`
-          : refundInstruction(office, -difference);
-        const settlement = difference < 0 ? refund : `Collect ${money(difference)}.`;
-        go(`/orders/${number}`);
-        return `Exchanged for order #${number}. ${difference === 0 ? "Nothing is owed." : settlement}`;
+        const placed = await save();
+        const isUnpaid = difference > 0 && values.paid === "unpaid";
+        const owed = await stateNewPayment(office, placed, isUnpaid ? "unpaid" : undefined);
+        go(`/orders/${placed.number}`);
+        return `Exchanged for order #${placed.number}. ${owed}`;
       },
     };
   };

@@ -29,6 +29,9 @@ export type Picked = Readonly<{ name: string; units: number }>;
 
 export const pickedFromForm = (text = ""): readonly Picked[] => JSON.parse(text || "[]");
 
+export const amountFieldText = (minor: number, decimals: number): string =>
+  (minor / 10 ** decimals).toFixed(decimals);
+
 /** Parses a typed amount such as “12.50” into the currency's smallest unit. Throws an error to show to the user. */
 export function parseAmountField(what: string, text: string, decimals: number): number {
   const minor = parseMinorUnits(text, decimals);

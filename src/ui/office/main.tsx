@@ -89,6 +89,7 @@ function SignedInApp({
   signOut(why: string): void;
 }): JSX.Element {
   const [place, setPlace] = useState(location.hash.slice(1) || "/");
+  const [waiting, setWaiting] = useState<readonly string[]>([]);
   useEffect(() => {
     const moved = (): void => {
       setPlace(location.hash.slice(1) || "/");
@@ -131,6 +132,7 @@ function SignedInApp({
     ...each,
     href: fragmentNavigation.href(each.path),
     isCurrent: each === current,
+    hasWork: waiting.includes(each.path),
   }));
   const status = (
     <span class="signed-in">
@@ -145,7 +147,13 @@ function SignedInApp({
   );
   return (
     <PageLayout market={caller.market} areas={[{ title: "Sell", links }]} status={status}>
-      <SellArea place={place} caller={caller} addresses={fragmentNavigation} api={api} />
+      <SellArea
+        place={place}
+        caller={caller}
+        addresses={fragmentNavigation}
+        api={api}
+        onWaiting={setWaiting}
+      />
     </PageLayout>
   );
 }

@@ -2,15 +2,15 @@
 import type { JSX } from "preact";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, type PreparedChange } from "./forms.tsx";
-import { useOffice } from "./office.ts";
-import { sharedPaymentWarning } from "./payment.tsx";
+import { hasConnectorRules, useOffice } from "./office.ts";
+import { PaidFields, sharedPaymentWarning, stateNewPayment } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary } from "./purchase-form.tsx";
 import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
 import { prepare } from "./review.tsx";
 
 export function NewOrderDialog(): JSX.Element {
   const office = useOffice();
-  const { request, caller, money, go } = office;
+  const { request, caller, go } = office;
   const review = async (values: FormValues): Promise<PreparedChange> => {
     const { shown, save } = await prepare(office, async () => {
       const lines = await lookUpEnteredLines(request, values);
@@ -26,8 +26,9 @@ export function NewOrderDialog(): JSX.Element {
       ],
       async run() {
         const data = await save();
+        const owed = await stateNewPayment(office, data, values.reference ? undefined : values.paid);
         go(`/orders/${data.number}`);
-        return `Order #${data.number} is placed. Collect ${money(data.grandTotalMinor ?? data.totalMinor)}.`;
+        return `Order #${data.number} is placed. ${owed}`;
       },
     };
   };
@@ -35,12 +36,8 @@ export function NewOrderDialog(): JSX.Element {
     <DialogButton label="Create order" kind="primary" review={review}>
       <PurchaseFields label="Items" />
       <Field label="Customer" name="customer" hint="Without one, the office cannot erase the address" />
-      <Field
-        label="Reference"
-        name="reference"
-        hint="The payment's id. Enter cash or a later payment on the order's page."
-      />
       <Field label="Address" name="address" type="lines" />
+      {hasConnectorRules(office) ? <PaidFields /> : <Field label="Payment's id" name="reference" />}
     </DialogButton>
   );
 }

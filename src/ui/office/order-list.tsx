@@ -1,10 +1,12 @@
 /** The back office's order list, newest first, with its search form. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { formatDateTime, formatShortDay, localCsv, periodQueryParams } from "./days.ts";
 import { type FieldProps, FilterForm } from "./forms.tsx";
+import { unpaidOf } from "./money-needs.ts";
 import { NewOrderDialog } from "./new-order.tsx";
-import { type Order, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, type Order, useApiList, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import {
   Badge,
   customerLink,
@@ -19,6 +21,8 @@ import { netPayment, returnedUnitsOfLine } from "./refund-preview.ts";
 
 const rowsPerPage = 50;
 const refreshMs = 10_000;
+const unpaidRefreshMs = 60_000;
+const parallelReads = 4;
 const listedLinesMax = 3;
 const statusOptions = Object.entries({ "": "any", filled: "not cancelled", cancelled: "cancelled" });
 const filterFields: readonly FieldProps[] = [
@@ -54,8 +58,36 @@ export function orderLinesSummary({ lines }: Pick<Order, "lines">): string {
 export const fulfillmentBadge = ({ fulfillment }: Order): JSX.Element | undefined =>
   fulfillment && <Badge status={fulfillment === "partial" ? "partially fulfilled" : fulfillment} />;
 
+type UnpaidByOrder = ReadonlyMap<number, number | "unknown">;
+
+/** Reads the purchases of those orders that may not be fully paid. Ordinary orders need no request. */
+function useUnpaid(orders: readonly Order[]): UnpaidByOrder | undefined {
+  const { request } = useOffice();
+  const suspects = orders.filter(({ paid, paidMinor }) => paid === "unpaid" || paidMinor !== undefined);
+  const load = async (): Promise<UnpaidByOrder> => {
+    const [queue, found] = [suspects.values(), new Map<number, number | "unknown">()];
+    const work = async (): Promise<void> => {
+      for (const { number } of queue) {
+        const reply = await request<Api["Purchase"]>("GET", `orders/${number}/purchase`).catch(
+          () => undefined,
+        );
+        found.set(number, reply ? unpaidOf(reply.data, number) : "unknown");
+      }
+    };
+    await Promise.all(Array.from({ length: parallelReads }, work));
+    return found;
+  };
+  const key = suspects.map(({ number, revision }) => [number, revision]).join();
+  return useReloadedOnChange(key, load, unpaidRefreshMs).data;
+}
+
 export function OrderTable(props: { readonly rows: readonly Order[]; readonly empty: string }): JSX.Element {
   const { money } = useOffice();
+  const unpaid = useUnpaid(props.rows);
+  const unpaidMark = (minor: number | "unknown" = 0): JSX.Element | false =>
+    minor !== 0 && (
+      <small class="failure">{minor === "unknown" ? "Check payment" : `Unpaid ${money(minor)}`}</small>
+    );
   const summary = ({ number, at, customer }: Order): ComponentChildren => [
     orderLink(number),
     <small class="on-phone">
@@ -64,6 +96,7 @@ export function OrderTable(props: { readonly rows: readonly Order[]; readonly em
   ];
   const status = (order: Order): ComponentChildren => [
     <Badge status={orderStatusLabel(order)} />,
+    unpaidMark(unpaid?.get(order.number)),
     order.owedMinor && <small class="failure">{money(order.owedMinor)} owed</small>,
     order.payoutNote && <small class="failure">check the payout</small>,
     <small class="on-phone">{fulfillmentBadge(order)}</small>,

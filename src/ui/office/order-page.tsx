@@ -8,11 +8,11 @@ import { splitAddress } from "./address.ts";
 import { formatDateTime } from "./days.ts";
 import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
-import type { FormValues } from "./form-values.ts";
-import { DialogButton, Field } from "./forms.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
+import { adviceFor } from "./money-needs.ts";
 import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
+import { AddressDialog, OrderNotes } from "./order-notes.tsx";
 import { PaymentSection, type PurchaseProps } from "./payment.tsx";
 import {
   actorText,
@@ -97,36 +97,14 @@ function OrderLines({ order }: { readonly order: Order }): JSX.Element {
   );
 }
 
-function OrderNotes({ order: { number, metadata = {} } }: { readonly order: Order }): JSX.Element {
-  const { request, may } = useOffice();
-  const entries = Object.entries({ note: "", ...metadata });
-  const run = async (_: FormValues, edited: FormValues): Promise<string> => {
-    const changes = entries.flatMap(([key], i) =>
-      `key-${i}` in edited ? [[key, edited[`key-${i}`] || null]] : [],
-    );
-    if (changes.length === 0) throw new Error("There is nothing to save, because no note was changed.");
-    await request("PATCH", `orders/${number}`, { metadata: Object.fromEntries(changes) });
-    return "The notes are saved.";
-  };
-  const edit = may("checkout") && (
-    <DialogButton label="Edit notes" submit="Save" run={run}>
-      <p>The customer can see these texts.</p>
-      {entries.map(([key, text], i) => (
-        <Field key={key} label={key} name={`key-${i}`} type="lines" value={text} />
-      ))}
-    </DialogButton>
-  );
-  return (
-    <Section title="Notes and metadata" aside={edit}>
-      <DescriptionList kind="facts" pairs={splitAddress(metadata).rest} />
-    </Section>
-  );
-}
-
 function OrderActions({ order }: { readonly order: Order }): JSX.Element {
   const { request, may } = useOffice();
   const { number } = order;
   const isOpen = may("checkout") && order.status === "filled" && orderStatusLabel(order) !== "returned";
+  // Bazaar does not know whether items that require no shipping have been sent.
+  const hasUnsentParcel = order.fulfillment
+    ? order.fulfillment !== "fulfilled"
+    : splitAddress(order.metadata).address !== "";
   const save = async (): Promise<void> => {
     const { data: history } = await request("GET", `orders/${number}/history`);
     saveFile(`order-${number}.json`, new Blob([JSON.stringify({ order, history }, undefined, 2)]));
@@ -137,6 +115,7 @@ function OrderActions({ order }: { readonly order: Order }): JSX.Element {
       {isOpen && order.type === "buy" && <ExchangeDialog order={order} />}
       {may("checkout") && order.type === "buy" && netPayment(order) > 0 && <RefundDialog order={order} />}
       {isOpen && !order.lines.some(({ fulfilled }) => fulfilled) && <CancelDialog order={order} />}
+      {isOpen && hasUnsentParcel && <AddressDialog order={order} />}
       <ActionButton label="Export as JSON" run={save} />
       {may("admin") && <EraseCustomer order={order} />}
     </Heading>
@@ -171,10 +150,18 @@ function historyEventText(
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace, request } = useOffice();
   // The order is read first, so that an action is refused if the purchase's figures belong to a later revision.
-  const load = async (): Promise<PurchaseProps> => ({
-    order: (await request<Order>("GET", `orders/${id}`)).data,
-    purchase: (await request<Api["Purchase"]>("GET", `orders/${id}/purchase`)).data,
-  });
+  const load = async (): Promise<PurchaseProps & { readonly orders: readonly Order[] }> => {
+    const read = async (number: number | string): Promise<Order> =>
+      (await request<Order>("GET", `orders/${number}`)).data;
+    const order = await read(id);
+    const { data: purchase } = await request<Api["Purchase"]>("GET", `orders/${id}/purchase`);
+    // Only remedies need the other orders of the purchase.
+    const numbers = adviceFor(purchase, money) ? purchase.orders : [];
+    const orders = await Promise.all(
+      numbers.map((number) => (number === order.number ? order : read(number))),
+    );
+    return { order, purchase, orders };
+  };
   const loaded = useShownOrder(id, load, refreshMs);
   const history = useApiGet<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return (
@@ -187,9 +174,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
         </ShownOrder>
       )}
       <WhenLoaded loaded={loaded}>
-        {({ order, purchase }) => (
+        {({ order, purchase, orders }) => (
           <ShownOrder isReloading={loaded.isReloading} order={order}>
-            {order.type === "buy" && <UnsettledMoney order={order} purchase={purchase} />}
+            {order.type === "buy" && <UnsettledMoney orders={orders} purchase={purchase} />}
             <div class="card">
               <DescriptionList
                 kind="figures"

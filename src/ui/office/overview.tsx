@@ -1,12 +1,14 @@
 /** The overview screen: net payments, net sales and taxes for a date range, best sellers, and low stock. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { formatInteger } from "../shared/format.ts";
+import { formatInteger, plural } from "../shared/format.ts";
+import type { LoadState } from "../shared/market-data.ts";
 import { Section } from "../shared/parts.tsx";
 import { addDays, isDay, localCsv, periodQueryParams, timeZone, today } from "./days.ts";
 import { FilterForm } from "./forms.tsx";
 import { lowStockThreshold, renderAvailableUnits } from "./item-list.tsx";
-import { type Api, useApiGet, useOffice, withQuery } from "./office.ts";
+import { type Api, useApiGet, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
 import { DataTable, ExportButton, Heading, itemLink, Link, Receipt, WhenLoaded } from "./pieces.tsx";
 import { netSales, periodReceipt, taxLabel } from "./receipt.ts";
 import { WebhookWarning } from "./webhooks.tsx";
@@ -117,6 +119,31 @@ function BarChartCard(props: {
   );
 }
 
+/** Finding what is unpaid can take too long for a long period. The report is then read without it. */
+function useReport(path: string): LoadState<Report> {
+  const { request } = useOffice();
+  const read = async (query = ""): Promise<Report> => (await request<Report>("GET", path + query)).data;
+  return useReloadedOnChange(path, () => read("&unpaid=true").catch(() => read()), refreshMs);
+}
+
+function UnpaidLine({ total: { unpaidMinor, unpaidUnknown } }: Pick<Report, "total">): JSX.Element | false {
+  const { money } = useOffice();
+  if (unpaidMinor === undefined)
+    return <p class="odd">What is unpaid could not be read. Choose a shorter period to see it.</p>;
+  return (
+    !!(unpaidMinor || unpaidUnknown) && (
+      <p class="card unsettled">
+        {unpaidMinor > 0 && [
+          <strong>Still unpaid today: {money(unpaidMinor)}</strong>,
+          " of these days' orders, which the payments count as paid. ",
+        ]}
+        {!!unpaidUnknown && `For ${plural(unpaidUnknown, "order")}, it is not known what is unpaid. `}
+        <Link to="/unsettled">See who owes what</Link>
+      </p>
+    )
+  );
+}
+
 export function OverviewScreen(): JSX.Element {
   const { query, money, may } = useOffice();
   // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
@@ -126,7 +153,7 @@ export function OverviewScreen(): JSX.Element {
     .map((given, i) => (isDay(given) ? given : presetDays(today())[i]))
     .sort();
   const by = from === to ? "hour" : "day";
-  const report = useApiGet<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
+  const report = useReport(withQuery("reports/sales", { from, to, timeZone, by }));
   const low = useApiGet<readonly Api["Item"][]>(
     `items?sort=stock&maxQuantity=${lowStockThreshold}&limit=${lowStockRowsMax}`,
     refreshMs,
@@ -179,6 +206,7 @@ export function OverviewScreen(): JSX.Element {
               {chart(data, "Orders", ({ orders }) => orders)}
               {chart(data, "Units", ({ units }) => units)}
             </div>
+            <UnpaidLine total={data.total} />
             <p class="muted">
               Net sales are the net payments without tax, so they include shipping and fees. Both count a
               refund on its own day, in {timeZone}, and never change afterwards. A later cancellation or

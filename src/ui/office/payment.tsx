@@ -1,9 +1,11 @@
 /** How an order was paid and how its payout ended, with the dialogs in which staff say so. */
+
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { type FormValues, noteFromForm } from "./form-values.ts";
+import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
+import { adviceFor, balanceSentence } from "./money-needs.ts";
 import {
   type Api,
   hasConnectorRules,
@@ -17,14 +19,15 @@ import {
 import { DescriptionList, orderLink, Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { orderReceipt } from "./receipt.ts";
+import { readBalanceSentence } from "./review.tsx";
 
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
 type Payment = NonNullable<Api["Purchase"]["payments"]>[number];
 
-const wayLabels: Readonly<Record<Payment["paid"], string>> = {
+export const wayLabels: Readonly<Record<Payment["paid"], string>> = {
   provider: "through the payment provider",
-  elsewhere: "elsewhere: cash or a bank transfer",
-  unpaid: "not paid",
+  elsewhere: "in cash or by bank transfer",
+  unpaid: "not yet",
   unstated: "not stated",
 };
 
@@ -57,61 +60,87 @@ export async function sharedPaymentWarning(
   return false;
 }
 
-/** The provider pays a negative difference by refunding an earlier payment, so that has no id of its own. */
-function PaymentFields({
-  payment: { paid, amountMinor, reference },
-}: {
-  readonly payment: Payment;
+/** Asks how something was paid, and for the id of a payment through the provider. Without `value`, no way is preselected. */
+export function PaidFields(props: {
+  readonly ways?: readonly Payment["paid"][];
+  readonly value?: Payment["paid"];
+  readonly reference?: string | undefined;
+  readonly hasId?: boolean;
 }): JSX.Element {
-  const initial = paid === "unstated" ? "provider" : paid;
-  const { paid: chosen = initial } = useFormValues();
-  const ways = (["provider", "elsewhere", "unpaid"] as const).filter(
-    (way) => way !== "unpaid" || amountMinor >= 0,
-  );
+  const { ways = ["provider", "elsewhere", "unpaid"], value, reference, hasId = true } = props;
+  const { paid = value } = useFormValues();
+  const options = ways.map((way) => [way, wayLabels[way]] as const);
   return (
     <>
-      <Field label="Paid" name="paid" value={initial} options={ways.map((way) => [way, wayLabels[way]])} />
-      {chosen === "provider" && amountMinor >= 0 && (
-        <Field
-          label="Payment's id"
-          name="reference"
-          required={amountMinor > 0}
-          value={paid === "provider" ? reference : ""}
-        />
+      <Field label="Paid" name="paid" required value={value} options={[["", "Choose …"], ...options]} />
+      {paid === "provider" && hasId && (
+        <Field label="Payment's id" name="reference" required value={reference} />
       )}
     </>
   );
 }
 
-function PaymentDialog({
+/**
+ * Records how a new order is paid, if `paid` is given, and says who owes what. It never rejects, or staff would place
+ * the order again.
+ */
+export async function stateNewPayment(
+  office: Office,
+  { number, revision = 0 }: Order,
+  paid?: string,
+): Promise<string> {
+  try {
+    if (paid) await office.request("POST", `orders/${number}/payment`, { paid, ifRevision: revision });
+  } catch {
+    return "How it is paid may not be saved, so check that under “Payment”.";
+  }
+  return readBalanceSentence(office, number);
+}
+
+function AmountPaidField({ payment }: { readonly payment: Payment }): JSX.Element | false {
+  const { decimals } = useOffice().caller;
+  const { paid = payment.paid } = useFormValues();
+  const minor = payment.paid === "unpaid" ? payment.unpaidMinor : payment.amountMinor;
+  const value = minor === undefined ? "" : amountFieldText(minor, decimals);
+  return (
+    paid !== "unpaid" && (
+      <Field
+        label="Amount"
+        name="amount"
+        required
+        value={value}
+        hint="All that the buyer has paid for this order, before refunds"
+      />
+    )
+  );
+}
+
+/** Replaces what is recorded about one order's payment. */
+export function PaymentDialog({
   order,
   purchase,
-  payment,
-}: PurchaseProps & { readonly payment: Payment }): JSX.Element {
+  label,
+}: PurchaseProps & { readonly label: string }): JSX.Element | false {
   const office = useOffice();
-  const { money, request } = office;
-  const amount = money(Math.abs(payment.amountMinor));
-  const review = async ({ paid, reference, ...values }: FormValues): Promise<PreparedChange> => {
-    const owedAt = (way?: string): number => (way === "elsewhere" ? 0 : Math.max(0, -payment.amountMinor));
-    const payableMinor = (purchase.payableMinor ?? 0) - owedAt(payment.paid) + owedAt(paid);
+  const { money, request, caller } = office;
+  const payment = purchase.payments?.find((each) => each.order === order.number);
+  if (payment === undefined || !hasConnectorRules(office)) return false;
+  const chargedMinor = order.exchange?.differenceMinor ?? order.grandTotalMinor ?? order.totalMinor;
+  const review = async ({ paid, reference, amount, ...values }: FormValues): Promise<PreparedChange> => {
+    const amountMinor = amount ? parseAmountField("payment", amount, caller.decimals) : chargedMinor;
     const mayPayOut =
-      payableMinor > 0 && !purchase.settledByHand && (paid === "provider" || purchase.orders.length > 1);
+      (!!purchase.payableMinor || chargedMinor < 0) &&
+      !purchase.settledByHand &&
+      (paid === "provider" || purchase.orders.length > 1);
+    const way = paid === "unpaid" ? "Not paid" : `Paid ${wayLabels[paid as Payment["paid"]]}`;
     return {
       summary: [
-        <Receipt
-          rows={[
-            [
-              `${paid === "unpaid" ? "Recorded as" : "Paid"} ${wayLabels[paid as Payment["paid"]]}`,
-              Math.abs(payment.amountMinor),
-              "total",
-            ],
-          ]}
-        />,
+        <Receipt rows={[[way, Math.abs(amountMinor), "total"]]} />,
         (await sharedPaymentWarning(office, reference, order.number)) ||
           (mayPayOut && (
             <p class="failure">
-              Your shop may then pay out up to {money(payableMinor)}, less what the provider has refunded. If
-              the buyer got that money in another way, first mark it as paid elsewhere, or settle by hand.
+              Your payout program may then pay the refunds that are still open. If the buyer got that money in
+              another way, first mark it as paid elsewhere.
             </p>
           )),
       ],
@@ -119,40 +148,49 @@ function PaymentDialog({
         await request("POST", `orders/${order.number}/payment`, {
           paid,
           ...(reference && { reference }),
+          ...(amount && amountMinor !== payment.amountMinor && { amountMinor }),
           ...noteFromForm(values),
         });
-        return "The payment is saved.";
+        return `The payment is saved. ${await readBalanceSentence(office, order.number)}`;
       },
     };
   };
   const title =
-    payment.amountMinor < 0
-      ? `How does the buyer get the difference of ${amount}?`
-      : `How was the ${order.exchange ? "difference" : "total"} of ${amount} paid?`;
+    chargedMinor < 0
+      ? `How does the buyer get #${order.number}'s difference of ${money(-chargedMinor)}?`
+      : `How was #${order.number}'s ${order.exchange ? "difference" : "total"} of ${money(chargedMinor)} paid?`;
+  // The provider pays a negative difference by refunding an earlier payment, so that has no id of its own.
   return (
-    <DialogButton label="Edit payment" title={title} submit="Save" review={review}>
-      <PaymentFields payment={payment} />
+    <DialogButton label={label} title={title} submit="Save" review={review}>
+      <PaidFields
+        value={payment.paid}
+        reference={payment.paid === "provider" ? payment.reference : ""}
+        hasId={chargedMinor > 0}
+        {...(chargedMinor < 0 && { ways: ["provider", "elsewhere"] })}
+      />
+      {chargedMinor > 0 && <AmountPaidField payment={payment} />}
       <NoteField />
     </DialogButton>
   );
 }
 
-export function SettleByHandDialog({
-  order,
-  purchase: { version, orders, payout },
-}: PurchaseProps): JSX.Element | false {
+/** `refusal` says why another remedy was refused. It names what to pay, so it is repeated after saving. */
+export function SettleByHandDialog(
+  props: PurchaseProps & Readonly<{ isQuiet?: boolean; refusal?: string }>,
+): JSX.Element | false {
+  const { order, purchase, isQuiet = false, refusal } = props;
+  const { version, orders, payout } = purchase;
   const office = useOffice();
   const run = async (values: FormValues): Promise<string> => {
     await office.request("POST", `orders/${order.number}/purchase/settle`, {
       version,
       ...noteFromForm(values),
     });
-    return "The money is settled by hand.";
+    return `The money is settled by hand.${refusal ? ` The advice was: ${refusal}` : ""}`;
   };
   return (
-    office.may("checkout") &&
     hasConnectorRules(office) && (
-      <DialogButton label="Settle by hand" submit="Nothing is owed" run={run}>
+      <DialogButton label="Settle by hand" submit="Settle for good" isQuiet={isQuiet} run={run}>
         {payout?.reason === "transferring" && (
           <p role="alert">
             A transfer is under way, and this does not stop it. Look in your provider's dashboard before you
@@ -160,7 +198,10 @@ export function SettleByHandDialog({
           </p>
         )}
         <p>
-          First pay or collect what is open. This records that nobody owes anything for #{orders.join(", #")}.{" "}
+          <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>
+        </p>
+        <p>
+          This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
           <strong>Your shop's program will never pay out for this purchase again</strong>, so you must pay
           later refunds yourself. This cannot be undone. It changes no report, so first record a refund for
           any money that the buyer keeps.
@@ -179,21 +220,37 @@ function payoutText({ outcome, byHand, at, current }: NonNullable<Api["Purchase"
 export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element {
   const office = useOffice();
   const { payments = [], payout } = order.type === "buy" ? purchase : {};
-  const own = payments.find((each) => each.order === order.number);
-  const edit = own && office.may("checkout") && hasConnectorRules(office) && (
-    <PaymentDialog order={order} purchase={purchase} payment={own} />
+  const isSettled = purchase.balance?.owedBy === "nobody" && purchase.need === undefined;
+  const edit = order.type === "buy" && office.may("checkout") && (
+    <div class="row">
+      {!isSettled && <SettleByHandDialog order={order} purchase={purchase} isQuiet />}
+      <PaymentDialog order={order} purchase={purchase} label="Edit payment" />
+    </div>
   );
   const ways = payments.map(({ order: number, amountMinor, paid }) => {
     const way = wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid];
-    return [
-      "Paid",
-      payments.length === 1 ? way : [orderLink(number), `: ${office.money(amountMinor)}, ${way}`],
-    ] as const;
+    const text =
+      paid === "unpaid" || (paid === "unstated" && amountMinor >= 0)
+        ? way
+        : `${office.money(amountMinor)}, ${way}`;
+    return ["Paid", payments.length === 1 ? text : [orderLink(number), `: ${text}`]] as const;
   });
   return (
     <Section title="Payment" aside={edit}>
       <Receipt rows={orderReceipt(order)} />
-      <DescriptionList kind="facts" pairs={[...ways, ["Last payout", payout && payoutText(payout)]]} />
+      <DescriptionList
+        kind="facts"
+        pairs={[
+          ...ways,
+          [
+            "Balance",
+            order.type === "buy" &&
+              !adviceFor(purchase, office.money) &&
+              balanceSentence(purchase, office.money),
+          ],
+          ["Last payout", payout && payoutText(payout)],
+        ]}
+      />
     </Section>
   );
 }

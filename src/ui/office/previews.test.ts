@@ -288,7 +288,8 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
     order = await shop.ok(`GET /orders/${number}`);
     seen.add(kind);
     assert.equal((order.grandTotalMinor ?? 0) - (order.refundedMinor ?? 0), shown.remainingMinor, note);
-    assert.equal(left - shown.remainingMinor, shown.payoutMinor, note);
+    if ("balance" in preview)
+      assert.deepEqual(preview.balance, (await shop.ok(`GET /orders/${number}/purchase`)).balance, note);
     assert.deepEqual(refundRows(order)[rows.length]?.breakdown, shown.breakdown, note);
     if (swap) assert.deepEqual(saved.adjustments, swap.shown.purchase.adjustments, note);
     if (swap) assert.equal(saved.exchange?.differenceMinor, swap.body.differenceMinor, note);

@@ -62,28 +62,21 @@ export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedM
   grandTotalMinor - refundedMinor;
 
 /** Reads from a reply what its request has recorded. The cancellation of a sale to the shop has no refund of its own. */
-export function recordedRefund(before: Order, reply: Order) {
+export function recordedRefund(reply: Order) {
   const rows = refundRows(reply);
   const [own, freed] = rows.slice(rows.at(-1)?.freedBy ? -2 : -1);
-  const old = refundRows(before).find(
-    ({ refundId, reversedAt }) => refundId === own?.corrects && !reversedAt,
-  );
-  const viaProvider = (row?: RefundRow): number => (row && !row.paidElsewhere ? row.refundMinor : 0);
   return {
     refundMinor: own?.refundMinor ?? reply.totalMinor,
     breakdown: own?.breakdown,
     paidElsewhere: own?.paidElsewhere,
     overpaidMinor: own?.overpaidMinor,
     freedMinor: freed?.refundMinor,
-    /** How much more the payment provider is to refund than before. */
-    payoutMinor: viaProvider(own) + viaProvider(freed) - viaProvider(old),
   };
 }
-export type RecordedRefund = ReturnType<typeof recordedRefund>;
 
 /** Names the parts of the payment that a refund has taken from, although it was meant for others. */
 function otherPartsTaken(before: Order, after: Order, { of, line, lines }: RefundRequest): readonly string[] {
-  const [priced, { breakdown }] = [toPricedLines(before), recordedRefund(before, after)];
+  const [priced, { breakdown }] = [toPricedLines(before), recordedRefund(after)];
   const shares = amountsPaidPerLine(priced);
   return paymentParts(priced).flatMap(({ kind, paid }, i) => {
     const isMeant =
@@ -122,7 +115,7 @@ export async function previewRefund(
     );
   const { data: order } = await request<Order>("GET", `orders/${number}`);
   const after = await dryRun(asked);
-  const recorded = recordedRefund(order, after);
+  const recorded = recordedRefund(after);
   const byDefault =
     asked.lines && asked.refundMinor ? await dryRun({ ...asked, refundMinor: undefined }) : after;
   const kept = order.lines.map(({ quantity }, line) => quantity - returnedUnitsOfLine(order, line));
@@ -134,9 +127,10 @@ export async function previewRefund(
       ...(kind === "return" && rules >= integritySince && { refundMinor: recorded.refundMinor }),
     },
     order,
+    balance: after.balance,
     shown: {
       ...recorded,
-      defaultMinor: recordedRefund(order, byDefault).refundMinor,
+      defaultMinor: recordedRefund(byDefault).refundMinor,
       remainingMinor: order.type === "buy" ? netPayment(after) : 0,
       owedMinor: after.owedMinor,
       dropsDebt: kind !== "correction" && after.warnings !== undefined,

@@ -3,7 +3,13 @@ import type { JSX } from "preact";
 import { allocationsSince } from "../../market/versions.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
-import { type FormValues, markFromForm, noteFromForm, parseAmountField } from "./form-values.ts";
+import {
+  amountFieldText,
+  type FormValues,
+  markFromForm,
+  noteFromForm,
+  parseAmountField,
+} from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
 import { type Api, hasConnectorRules, type Office, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
@@ -14,7 +20,8 @@ import { reviewRefund } from "./review.tsx";
 const hasCorrections = ({ caller: { rules = 0 } }: Office): boolean => rules >= allocationsSince;
 
 export function PaidElsewhereField({ isSet }: { readonly isSet?: boolean | undefined }): JSX.Element | false {
-  const label = "Paid elsewhere: as cash, a bank transfer or a chargeback";
+  const label =
+    "Paid elsewhere: only if the buyer really got this money, as cash, a bank transfer or a chargeback";
   return (
     hasCorrections(useOffice()) && (
       <Field label={label} name="paidElsewhere" type="checkbox" value={isSet ? "on" : ""} />
@@ -45,7 +52,10 @@ const refundFromForm = (
   ...noteFromForm(values),
 });
 
-export function RefundDialog({ order }: OrderProps): JSX.Element {
+export function RefundDialog(
+  props: OrderProps & Readonly<{ label?: string; amountMinor?: number | undefined }>,
+): JSX.Element {
+  const { order, label = "Refund", amountMinor } = props;
   const office = useOffice();
   const review = (values: FormValues) =>
     reviewRefund(
@@ -56,11 +66,12 @@ export function RefundDialog({ order }: OrderProps): JSX.Element {
       "The refund is recorded.",
     );
   return (
-    <DialogButton label="Refund" title="Refund without a return" review={review}>
+    <DialogButton label={label} title="Refund without a return" review={review}>
       <Field
         label="Refund amount"
         name="refund"
         required
+        value={amountMinor && amountFieldText(amountMinor, office.caller.decimals)}
         hint={`Up to ${office.money(netPayment(order))}, with tax`}
       />
       <PartField order={order} />
@@ -114,7 +125,7 @@ export function CorrectDialog({
         label="Right amount"
         name="refund"
         required
-        value={((owedMinor ?? refundMinor) / 10 ** caller.decimals).toFixed(caller.decimals)}
+        value={amountFieldText(owedMinor ?? refundMinor, caller.decimals)}
         hint={reversedAt ? "What is still to be paid of this reversed refund" : "0 withdraws the refund"}
       />
       {original.kind === "refund" && !original.freedBy && <PartField order={order} row={row} />}

@@ -103,15 +103,18 @@ export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
   );
 }
 
-export function CancelDialog({ order }: OrderProps): JSX.Element {
+export function CancelDialog({
+  order,
+  label = "Cancel the order",
+}: OrderProps & { readonly label?: string }): JSX.Element {
   const office = useOffice();
   const review = (values: FormValues) => {
     const body = { ...noteFromForm(values), ...restockFromForm(values), ...markFromForm(values) };
     return reviewRefund(office, order, "cancellation", body, `Order #${order.number} is cancelled.`);
   };
   return (
-    <DialogButton label="Cancel the order" kind="danger" review={review}>
-      <p>Bazaar moves no money. The review shows what to refund, and where the units go.</p>
+    <DialogButton label={label} title={`Cancel order #${order.number}`} kind="danger" review={review}>
+      <p>Bazaar moves no money. The review shows who owes what afterwards, and where the units go.</p>
       {order.type === "buy" && [<WriteOffField />, <PaidElsewhereField />]}
       <NoteField />
     </DialogButton>

@@ -1,6 +1,8 @@
 /** The second step of the dialogs that move money: the amounts are shown first, and only what was shown is saved. */
+
 import type { JSX } from "preact";
 import type { PreparedChange } from "./forms.tsx";
+import { balanceSentence } from "./money-needs.ts";
 import {
   type Api,
   hasConnectorRules,
@@ -14,7 +16,6 @@ import { breakdownRows } from "./receipt.ts";
 import {
   isSame,
   previewRefund,
-  type RecordedRefund,
   type RefundAction,
   type RefundRequest,
   recordedRefund,
@@ -61,7 +62,7 @@ export function RefundSummary(
     beyond.length > 0 && `The amount exceeds what you chose. The rest is taken from ${beyond.join(", ")}.`,
     shown.isReferenceUsed && "This order already has a refund with this id.",
     shown.dropsDebt && "This closes more of the order's debt than it pays.",
-    owedMinor && `The buyer is still owed ${money(owedMinor)} afterwards.`,
+    owedMinor && `${money(owedMinor)} of a reversed refund stays open.`,
   ].filter(Boolean);
   return (
     <>
@@ -70,44 +71,17 @@ export function RefundSummary(
         <p>The buyer also gets {money(freedMinor)} more for units that were returned or cancelled since.</p>
       )}
       {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
-      <p>{[...shown.units, `${money(shown.remainingMinor)} of the order's payment remains.`].join(" ")}</p>
+      <p>{[...shown.units, `${money(shown.remainingMinor)} of the order's total remains.`].join(" ")}</p>
     </>
   );
 }
 
-export const refundInstruction = ({ money }: Office, minor: number): string =>
-  minor === 0
-    ? "Nothing is to be refunded."
-    : `Refund ${money(minor)} with your payment provider, unless your shop does that by itself.`;
-
-/** The part of a payout that the provider cannot make, because the buyer paid elsewhere. */
-function beyondProvider(
-  { payments = [], providerBalanceMinor }: Api["Purchase"],
-  payoutMinor: number,
-): number {
-  if (providerBalanceMinor === undefined || !payments.some(({ paid }) => paid === "elsewhere")) return 0;
-  return Math.max(0, payoutMinor - Math.max(0, providerBalanceMinor));
-}
-
-function payoutInstruction(
-  office: Office,
-  purchase: Api["Purchase"],
-  { payoutMinor, paidElsewhere }: RecordedRefund,
-): string {
-  const { providerBalanceMinor = 0, payout } = purchase;
-  const byHandMinor = beyondProvider(purchase, payoutMinor);
-  if (byHandMinor > 0)
-    return `The buyer paid elsewhere, so your payment provider cannot refund ${office.money(byHandMinor)} of this. Hand that over yourself, and ${byHandMinor < payoutMinor ? "settle by hand once the provider has refunded the rest" : "mark the refund as paid elsewhere"}.`;
-  const failedMinor = payout?.current && payout.outcome === "failed" ? payout.amountMinor : 0;
-  const unpaidMinor = Math.max(failedMinor, -providerBalanceMinor);
-  if (payoutMinor < 0)
-    return -payoutMinor <= unpaidMinor
-      ? `As far as is known, your payment provider has not paid these ${office.money(-payoutMinor)}, and no longer has to.`
-      : `If your payment provider has paid the old refund, the buyer has ${office.money(-payoutMinor)} too much.`;
-  return paidElsewhere && payoutMinor === 0
-    ? "It is paid elsewhere: do not pay it again."
-    : refundInstruction(office, payoutMinor);
-}
+/** Says who owes what after a saved change. It never rejects, or staff would make the change again. */
+export const readBalanceSentence = ({ request, money }: Office, number: number): Promise<string> =>
+  request<Api["Purchase"]>("GET", `orders/${number}/purchase`).then(
+    ({ data }) => balanceSentence(data, money),
+    () => "Reload the order to see who owes what.",
+  );
 
 /** Reviews a refund of any kind, or its correction. `message` reports the success. */
 export async function reviewRefund(
@@ -117,14 +91,10 @@ export async function reviewRefund(
   asked: RefundRequest,
   message: string,
 ): Promise<PreparedChange> {
-  const { order, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
+  const { balance, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
     isCheckedByMarket: hasConnectorRules(office),
   });
   const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
-  const instruction = (refund: RecordedRefund): string =>
-    type === "buy"
-      ? payoutInstruction(office, purchase, refund)
-      : `Reclaim ${office.money(refund.refundMinor)}.`;
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
     const remedy =
       exchangedFor === undefined
@@ -135,16 +105,22 @@ export async function reviewRefund(
   return {
     summary: [
       <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
-      (kind === "correction" || shown.paidElsewhere || beyondProvider(purchase, shown.payoutMinor) > 0) && (
-        <p>{instruction(shown)}</p>
+      type === "buy" && balance && (
+        <p>
+          Afterwards: <strong>{balanceSentence({ ...purchase, balance }, office.money)}</strong>
+        </p>
       ),
       advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {
       // Until the market has adopted rules 13, a change can still arrive between the last reading and this request.
-      const recorded = recordedRefund(order, await save());
+      const recorded = recordedRefund(await save());
+      const owed =
+        type === "buy"
+          ? await readBalanceSentence(office, number)
+          : `Reclaim ${office.money(recorded.refundMinor)}.`;
       const differs = !isSame({ ...shown, ...recorded }, shown);
-      return `${[message, instruction(recorded), ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
+      return `${[message, owed, ...advice].join(" ")}${differs ? " The recorded amounts differ from the review: see Refunds." : ""}`;
     },
   };
 }

@@ -2,6 +2,7 @@
  * The root component of the back office, which the console also shows as its Sell area. It selects the screen for the
  * URL, among those that the user may see.
  */
+
 import type { FunctionComponent, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { EmptyState } from "../shared/parts.tsx";
@@ -28,6 +29,7 @@ import { SearchBox, SearchResultsScreen } from "./search.tsx";
 import { ToShipScreen } from "./to-ship.tsx";
 import { UnsettledScreen } from "./unsettled.tsx";
 import { WaitingListsScreen } from "./waiting-lists.tsx";
+import { WaitingWork } from "./waiting-work.ts";
 import { WebhooksScreen } from "./webhooks.tsx";
 
 interface OfficeScreen {
@@ -96,6 +98,8 @@ export function SellArea(props: {
   readonly caller: Api["Caller"];
   readonly addresses: OfficeNavigation;
   readonly api: MarketApi;
+  /** Gets the paths of the screens on which work waits, for the menu. */
+  onWaiting(paths: readonly string[]): void;
 }): JSX.Element {
   const { place, caller, addresses, api } = props;
   const { currency, decimals, scopes } = caller;
@@ -137,6 +141,7 @@ export function SellArea(props: {
       ) : (
         missing
       )}
+      <WaitingWork place={place} report={props.onWaiting} />
       <div class="toast" role="status">
         {message && <p>{message}</p>}
       </div>

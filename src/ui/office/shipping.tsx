@@ -74,19 +74,25 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
     await request("POST", `${path}/tracking`, { id, tracking: tracking || null });
     return "The tracking is saved.";
   };
-  const actions = ({ id, tracking, cancelledAt }: Api["Fulfillment"]): JSX.Element | false =>
+  const wasReturned = ({ line, quantity }: Api["Fulfillment"]["lines"][number]): boolean =>
+    quantity > (order.lines[line]?.fulfilled ?? 0);
+  const actions = ({ id, lines, tracking, cancelledAt }: Api["Fulfillment"]): JSX.Element | false =>
     cancelledAt === undefined ? (
       may("checkout", "fulfill") && (
         <div class="row">
           <DialogButton label="Edit tracking" submit="Save" run={(values) => correct(id, values)}>
             <Field label="Tracking" name="tracking" value={tracking} />
           </DialogButton>
-          <DialogButton
-            label="Cancel fulfillment"
-            run={() => request("POST", `${path}/cancel`, { id }).then(() => "The fulfillment is cancelled.")}
-          >
-            <p>Do this only if the parcel has not left. Its units count as on hand again.</p>
-          </DialogButton>
+          {!lines.some(wasReturned) && (
+            <DialogButton
+              label="Cancel fulfillment"
+              run={() =>
+                request("POST", `${path}/cancel`, { id }).then(() => "The fulfillment is cancelled.")
+              }
+            >
+              <p>Do this only if the parcel has not left. Its units count as on hand again.</p>
+            </DialogButton>
+          )}
         </div>
       )
     ) : (

@@ -13,25 +13,24 @@ import {
 
 type Shown = Pick<Order, "number" | "revision">;
 
-/** Adds the precondition to each change of this order, and to its dry run. */
+/** Adds the precondition to each change of this order, and to its dry run, unless it has its own. */
 export function requestAsShown({ request, caller }: Office, { number, revision = 0 }: Shown): SendRequest {
   if (!hasConnectorRules({ caller })) return request;
   const ownPath = new RegExp(`^(orders|to-ship)/${number}\\b`);
   return (method, path, body) =>
-    request(method, path, body && ownPath.test(path) ? { ...body, ifRevision: revision } : body);
+    request(method, path, body && ownPath.test(path) ? { ifRevision: revision, ...body } : body);
 }
 
 /** The requests of all `children` carry the precondition, so that no dialog can forget it. */
 export function ShownOrder(props: {
   readonly order: Shown;
-  readonly isReloading: boolean;
+  readonly isReloading?: boolean;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const office = useOffice();
+  const { isReloading = office.isReloading ?? false } = props;
   return (
-    <OfficeContext.Provider
-      value={{ ...office, isReloading: props.isReloading, request: requestAsShown(office, props.order) }}
-    >
+    <OfficeContext.Provider value={{ ...office, isReloading, request: requestAsShown(office, props.order) }}>
       {props.children}
     </OfficeContext.Provider>
   );

@@ -55,6 +55,8 @@ function renderParcel(order: Order, location?: string): ComponentChildren {
     fetched?.map((part, i) => (
       <small key={i}>{`Fetch ${part.quantity} × ${part.name} from ${part.location}`}</small>
     )),
+    order.unpaid && <small class="failure">Unpaid</small>,
+    order.unpaidUnknown && <small class="failure">Check payment</small>,
     order.fullyRefunded && <small class="failure">Fully refunded</small>,
   ];
 }
@@ -135,12 +137,15 @@ function UnshippedOrders(): JSX.Element {
     if (query.size > 0) go("/ship");
   };
   const rows = list.data?.rows ?? [];
-  const paid = rows.filter(({ fullyRefunded }) => !fullyRefunded);
+  const due = rows.filter(({ fullyRefunded }) => !fullyRefunded);
   const selected = rows.filter(({ number }) => numbers.includes(number));
-  const picked = selected.length === 0 ? paid : selected;
+  const picked = selected.length === 0 ? due : selected;
   // Orders are removed from this set as they are fulfilled, so that a retry resumes with the order that failed.
   const packed = selected.filter((order) => parcelOf(order, location));
   const left = new Set(packed);
+  const unpaid = packed
+    .filter((order) => order.unpaid || order.unpaidUnknown)
+    .map(({ number }) => `#${number}`);
   const changed: string[] = [];
   const run = async (values: FormValues): Promise<string> => {
     for (const order of left) {
@@ -183,7 +188,7 @@ function UnshippedOrders(): JSX.Element {
       <Heading title={location ? `To ship from ${location}` : "To ship"}>
         <button
           type="button"
-          onClick={() => select(selected.length === 0 ? paid.map(({ number }) => number) : [])}
+          onClick={() => select(selected.length === 0 ? due.map(({ number }) => number) : [])}
         >
           {selected.length === 0 ? "Select all" : "Select none"}
         </button>
@@ -204,6 +209,7 @@ function UnshippedOrders(): JSX.Element {
             <p>
               This records {plural(packed.length, "parcel")}. The packed units no longer count as on hand.
             </p>
+            {unpaid.length > 0 && <p class="failure">Not recorded as paid: {unpaid.join(", ")}.</p>}
             {location === "" && renderLocationField(locations)}
           </DialogButton>
         )}

@@ -1,12 +1,10 @@
 /** Shows money that needs staff: as a list of all such purchases, on an order's page, and before an erasure. */
 import type { ComponentChildren, JSX } from "preact";
 import { FilterForm } from "./forms.tsx";
-import { describeNeed } from "./money-needs.ts";
-import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
-import { type PurchaseProps, SettleByHandDialog } from "./payment.tsx";
+import { adviceFor } from "./money-needs.ts";
+import { type Api, type Order, useApiList, useOffice, withQuery } from "./office.ts";
 import { DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
-import { refundRows } from "./refund-preview.ts";
-import { CorrectDialog } from "./refunds.tsx";
+import { RemedyButtons } from "./remedy-buttons.tsx";
 
 type Purchase = Api["Purchase"];
 
@@ -18,7 +16,13 @@ const orderLinks = (numbers: readonly number[]): ComponentChildren =>
 
 const usePurchasesInNeed = (filter: Parameters<typeof withQuery>[1], everyMs?: number) =>
   useApiList<Purchase>(
-    (next) => withQuery("purchases", { ...filter, limit: rowsPerPage, ...(next && { before: next }) }),
+    (next) =>
+      withQuery("purchases", {
+        ...filter,
+        unpaid: "true",
+        limit: rowsPerPage,
+        ...(next && { before: next }),
+      }),
     rowsPerPage,
     everyMs,
   );
@@ -44,9 +48,7 @@ export function UnsettledScreen(): JSX.Element {
             <>
               <DataTable
                 label="Unsettled money"
-                rows={rows.flatMap(({ orders, need, ...facts }) =>
-                  need ? { orders, ...describeNeed(need, facts, money) } : [],
-                )}
+                rows={rows}
                 empty={
                   next === undefined
                     ? "No problem is known. A failed transfer appears here if your payout program reports it."
@@ -54,7 +56,7 @@ export function UnsettledScreen(): JSX.Element {
                 }
                 columns={[
                   ["Orders", ({ orders }) => orderLinks(orders)],
-                  ["What to do", ({ problem, remedy }) => [problem, <small>{remedy}</small>]],
+                  ["What is open", (purchase) => adviceFor(purchase, money)?.sentence],
                 ]}
               />
               <Pager path="/unsettled" cursor="before" next={next} />
@@ -66,45 +68,22 @@ export function UnsettledScreen(): JSX.Element {
   );
 }
 
-/** Also shows what a program that records no outcomes has noted in the metadata key `payout`. */
-export function UnsettledMoney({ order, purchase }: PurchaseProps): JSX.Element | false {
-  const { money } = useOffice();
-  const { need, sharedWith = [], settledByHand } = purchase;
-  const texts = need && describeNeed(need, purchase, money);
-  const note = !settledByHand?.current && order.payoutNote;
-  const isShared = sharedWith.length > 0 && !settledByHand;
-  const reversed = refundRows(order).filter((row) => row.owedMinor);
+/** One sentence and its remedies. `orders` are all orders of the purchase. */
+export function UnsettledMoney(props: {
+  readonly purchase: Purchase;
+  readonly orders: readonly Order[];
+}): JSX.Element | undefined {
+  const { money, may } = useOffice();
+  const advice = adviceFor(props.purchase, money, props.orders);
   return (
-    !!(texts || note || isShared) && (
+    advice && (
       <section class="card stack unsettled" aria-label="Unsettled money">
-        {note && (
-          <p>
-            <strong>Check the payout.</strong> {note}
-          </p>
+        <p>
+          <strong>{advice.sentence}</strong>
+        </p>
+        {may("checkout") && advice.remedies.length > 0 && (
+          <RemedyButtons key={props.purchase.version} {...props} remedies={advice.remedies} />
         )}
-        {texts && (
-          <p>
-            <strong>{texts.problem}</strong> {texts.remedy}
-          </p>
-        )}
-        {isShared && (
-          <p>
-            The same payment's id is on {orderLinks(sharedWith)}. No refund is paid out until that is
-            corrected. If that order is not found, a restore has dropped it: look it up in dropped-orders.csv,
-            and save “Edit payment” here, even with the same id.
-          </p>
-        )}
-        <div class="row">
-          {reversed.map((row) => (
-            <CorrectDialog
-              key={row.refundId}
-              order={order}
-              row={row}
-              label={`Settle refund ${row.refundId}`}
-            />
-          ))}
-          <SettleByHandDialog order={order} purchase={purchase} />
-        </div>
       </section>
     )
   );
@@ -119,10 +98,10 @@ export function UnsettledWarning(
       {({ rows, next }) =>
         (rows.length > 0 || next !== undefined) && (
           <div class="card stack unsettled" role="alert">
-            <strong>Settle the money first. Without the payments' ids, no program can pay it out.</strong>
-            {rows.map(({ orders, need, ...facts }) => (
+            <strong>Settle the money first. The buyer's name and the payments' ids are erased too.</strong>
+            {rows.map((purchase) => (
               <p>
-                #{orders.join(", #")}: {need && describeNeed(need, facts, money).problem}
+                #{purchase.orders.join(", #")}: {adviceFor(purchase, money)?.sentence}
               </p>
             ))}
             {next !== undefined && <p>Older orders are not checked.</p>}

@@ -4,7 +4,13 @@ import { useEffect, useState } from "preact/hooks";
 
 export interface NavigationGroup {
   readonly title: string;
-  readonly links: readonly { readonly href: string; readonly title: string; readonly isCurrent: boolean }[];
+  readonly links: readonly {
+    readonly href: string;
+    readonly title: string;
+    readonly isCurrent: boolean;
+    /** Whether work waits on the screen. The link then has a dot. */
+    readonly hasWork?: boolean;
+  }[];
 }
 
 export function PageLayout(props: {
@@ -41,7 +47,13 @@ export function PageLayout(props: {
           <div key={area.title} role="group" aria-label={area.title}>
             {areas.length > 1 && <span aria-hidden="true">{area.title}</span>}
             {area.links.map((link) => (
-              <a key={link.title} href={link.href} aria-current={link.isCurrent ? "page" : undefined}>
+              <a
+                key={link.title}
+                href={link.href}
+                title={link.hasWork ? "Work waits here" : undefined}
+                class={link.hasWork ? "has-work" : ""}
+                aria-current={link.isCurrent ? "page" : undefined}
+              >
                 {link.title}
               </a>
             ))}

@@ -1,5 +1,7 @@
 /** The console's root component: the Sell, Cluster and Learn areas, and a one-line summary of the market's health. */
+
 import type { FunctionComponent, JSX } from "preact";
+import { useState } from "preact/hooks";
 import { accessStatus } from "../../model/access-status.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
 import type { ViewState } from "../../model/view-state.ts";
@@ -84,7 +86,13 @@ function pathInSellArea(path: string): string | undefined {
 const consoleScopes = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
-function ConsoleSellArea({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
+function ConsoleSellArea({
+  state,
+  actions,
+  api,
+  place,
+  onWaiting,
+}: AppProps & { readonly place: string; onWaiting(paths: readonly string[]): void }): JSX.Element {
   const loaded = useAsyncData("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   const addresses: OfficeNavigation = {
     href: (to) => hrefWithToken(sellPath(to)),
@@ -104,6 +112,7 @@ function ConsoleSellArea({ state, actions, api, place }: AppProps & { readonly p
             place={place}
             addresses={addresses}
             api={api}
+            onWaiting={onWaiting}
             caller={{ ...caller, scopes: consoleScopes(state) }}
           />
         </>
@@ -132,6 +141,7 @@ function TokenRefused(): JSX.Element {
 
 export function App(props: AppProps): JSX.Element {
   const { state, actions, path, connection } = props;
+  const [waiting, setWaiting] = useState<readonly string[]>([]);
   if (connection === "refused") return <TokenRefused />;
   // The published protocols have no back office, no holds, and no log to search.
   const isCourse = state.cluster?.engine === "course";
@@ -156,6 +166,7 @@ export function App(props: AppProps): JSX.Element {
       ...each,
       href: hrefWithToken(pathOf(each.path)),
       isCurrent: each === current,
+      hasWork: waiting.includes(each.path),
     })),
   });
   // Hide the Learn area by default if the market requires API keys, because such a market sells real goods.
@@ -183,7 +194,7 @@ export function App(props: AppProps): JSX.Element {
           </>
         )
       ) : (
-        <ConsoleSellArea {...props} place={place} />
+        <ConsoleSellArea {...props} place={place} onWaiting={setWaiting} />
       )}
     </PageLayout>
   );

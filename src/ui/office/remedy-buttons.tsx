@@ -1,0 +1,176 @@
+/** The buttons that carry out the remedies of a purchase whose money needs staff. */
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
+import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
+import { balanceSentence, type Remedy } from "./money-needs.ts";
+import {
+  planRemedy,
+  proposedPayment,
+  type RemedyChoice,
+  remedyCaution,
+  remedySender,
+  type ShownPurchase,
+} from "./money-remedies.ts";
+import { type Order, useOffice } from "./office.ts";
+import {
+  PaidFields,
+  PaymentDialog,
+  SettleByHandDialog,
+  sharedPaymentWarning,
+  wayLabels,
+} from "./payment.tsx";
+import { Link, Receipt } from "./pieces.tsx";
+import { refundRows } from "./refund-preview.ts";
+import { CorrectDialog, RefundDialog } from "./refunds.tsx";
+import { CancelDialog } from "./returns.tsx";
+import { readBalanceSentence } from "./review.tsx";
+import { ShownOrder } from "./shown-order.tsx";
+
+/** `onRefusal` is called if no request can record what staff have entered. */
+type RemedyProps = ShownPurchase & { readonly remedy: Remedy; onRefusal(message: string): void };
+
+/** Returns a function that plans a remedy, or throws why it does not apply. Its result sends the requests, also in a retry. */
+function useRemedyPlanner(props: RemedyProps): (choice: RemedyChoice) => PreparedChange["run"] {
+  const { request, money } = useOffice();
+  return (choice) => {
+    const plan = planRemedy(choice, props, money);
+    if (plan.kind === "refused") {
+      props.onRefusal(plan.message);
+      throw new Error(plan.message);
+    }
+    const send = remedySender(request, props.purchase, plan.requests);
+    return () => send().then(() => plan.message);
+  };
+}
+
+function RecordPaymentDialog(props: RemedyProps): JSX.Element {
+  const { remedy, purchase } = props;
+  const office = useOffice();
+  const { decimals } = office.caller;
+  const plan = useRemedyPlanner(props);
+  const review = async ({ amount = "", reference, ...values }: FormValues): Promise<PreparedChange> => {
+    const paid = values.paid as "provider" | "elsewhere";
+    const amountMinor = parseAmountField("payment", amount, decimals);
+    const send = plan({
+      kind: "record-payment",
+      paid,
+      amountMinor,
+      ...(reference && { reference }),
+      ...noteFromForm(values),
+    });
+    return {
+      summary: [
+        <Receipt rows={[[`Paid ${wayLabels[paid]}`, amountMinor, "total"]]} />,
+        await sharedPaymentWarning(office, reference, remedy.order),
+      ],
+      run: async () => `${await send()} ${await readBalanceSentence(office, remedy.order)}`,
+    };
+  };
+  return (
+    <DialogButton label={remedy.label} kind="primary" review={review}>
+      <PaidFields ways={["provider", "elsewhere"]} />
+      <Field
+        label="Amount"
+        name="amount"
+        required
+        value={amountFieldText(proposedPayment(purchase), decimals)}
+      />
+      <NoteField />
+    </DialogButton>
+  );
+}
+
+function ChargebackDialog(props: RemedyProps): JSX.Element {
+  const { decimals } = useOffice().caller;
+  const plan = useRemedyPlanner(props);
+  const review = async ({ amount = "", ...values }: FormValues): Promise<PreparedChange> => {
+    const amountMinor = parseAmountField("chargeback", amount, decimals);
+    return {
+      summary: <Receipt rows={[["Paid to the buyer by a chargeback", amountMinor, "total"]]} />,
+      run: plan({ kind: "chargeback", amountMinor, ...noteFromForm(values) }),
+    };
+  };
+  return (
+    <DialogButton label={props.remedy.label} submit="Record chargeback" review={review}>
+      <p>{remedyCaution("chargeback", props.purchase)}</p>
+      <Field
+        label="Amount"
+        name="amount"
+        required
+        hint="What the buyer got back, without your provider's fee"
+      />
+      <NoteField />
+    </DialogButton>
+  );
+}
+
+/** The dialog of a remedy that needs no input. */
+function ConfirmDialog(props: RemedyProps & { readonly choice: RemedyChoice }): JSX.Element {
+  const plan = useRemedyPlanner(props);
+  const { money } = useOffice();
+  const { choice, purchase } = props;
+  let send: PreparedChange["run"] | undefined;
+  const run = (): Promise<string> => {
+    send ??= plan(choice);
+    return send();
+  };
+  return (
+    <DialogButton label={props.remedy.label} run={run}>
+      {choice.kind === "pay-another-way" && (
+        <p>
+          {balanceSentence(purchase, money)} This records that you pay it in cash or by bank transfer. Pay
+          only once it is recorded.
+        </p>
+      )}
+      <p>{remedyCaution(choice.kind, purchase)}</p>
+    </DialogButton>
+  );
+}
+
+/** Offers the refunds that are most likely wrong: reversed ones with a debt, else those paid elsewhere, else all. */
+function renderCorrections(order: Order): ComponentChildren {
+  const rows = refundRows(order).filter((row) => !row.reversedAt || row.owedMinor);
+  const suspects = [rows.filter((row) => row.owedMinor), rows.filter((row) => row.paidElsewhere)];
+  return (suspects.find(({ length }) => length > 0) ?? rows).map((row) => (
+    <CorrectDialog key={row.refundId} order={order} row={row} label={`Correct refund ${row.refundId}`} />
+  ));
+}
+
+function renderRemedy(props: RemedyProps): ComponentChildren {
+  const { purchase, orders, remedy } = props;
+  const { kind, label } = remedy;
+  const order = orders.find(({ number }) => number === remedy.order);
+  if (kind === "open-order" || order === undefined)
+    return <Link to={`/orders/${remedy.order}`}>{label}</Link>;
+  const dialogs: Record<typeof kind, ComponentChildren> = {
+    "record-payment": <RecordPaymentDialog {...props} />,
+    chargeback: <ChargebackDialog {...props} />,
+    "pay-another-way": <ConfirmDialog {...props} choice={{ kind: "pay-another-way" }} />,
+    "check-again": <ConfirmDialog {...props} choice={{ kind: "check-again" }} />,
+    "remove-note": <ConfirmDialog {...props} choice={{ kind: "remove-note" }} />,
+    settle: <SettleByHandDialog order={order} purchase={purchase} />,
+    "edit-payment": <PaymentDialog order={order} purchase={purchase} label={label} />,
+    "cancel-order": <CancelDialog order={order} label={label} />,
+    "correct-refund": renderCorrections(order),
+    "record-refund": <RefundDialog order={order} label={label} amountMinor={purchase.balance?.amountMinor} />,
+  };
+  return (
+    <ShownOrder key={`${kind} ${order.number}`} order={order}>
+      {dialogs[kind]}
+    </ShownOrder>
+  );
+}
+
+/** Once a remedy has been refused, settling by hand is offered too. */
+export function RemedyButtons(props: ShownPurchase & { readonly remedies: readonly Remedy[] }): JSX.Element {
+  const { purchase, orders, remedies } = props;
+  const [refusal, onRefusal] = useState("");
+  const offered = remedies.filter(({ kind }) => !refusal || kind !== "settle");
+  return (
+    <div class="row">
+      {offered.map((remedy) => renderRemedy({ purchase, orders, remedy, onRefusal }))}
+      {refusal && orders[0] && <SettleByHandDialog order={orders[0]} purchase={purchase} refusal={refusal} />}
+    </div>
+  );
+}
