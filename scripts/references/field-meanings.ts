@@ -94,6 +94,8 @@ const meanings: Readonly<Record<string, string>> = {
   "Change.item order hold key access Change.location Change.product Change.sale entry offers changed":
     "Its new state.",
   "refund reversal transfer": "What was recorded.",
+  balance: "Who owes whom how much.",
+  "Order.balance": "Only in a dry run: the balance that the purchase would then have.",
   "original.kind": "The original change's kind.",
   dryRun: "Whether the file was only checked.",
   added: "New items.",

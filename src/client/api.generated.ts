@@ -331,6 +331,7 @@ export interface components {
                 /** @description Set if it is an exchange's credit, which cannot be corrected. */
                 readonly exchangedFor?: number;
             }[];
+            readonly balance?: components["schemas"]["Balance"];
             /** @description In the feed's `order-placed`: the hold that became this order. */
             readonly hold?: string;
         };
@@ -1324,7 +1325,7 @@ export interface components {
                     readonly sku?: string;
                 }[];
             };
-            /** @description The buyer has yet to pay some or all of it. The reply to a change omits this. */
+            /** @description The buyer has yet to pay some or all of it, or of an earlier order of its purchase. The reply to a change omits this. */
             readonly unpaid?: boolean;
             /** @description Instead of `unpaid`: it is not recorded as fully paid, and what is open is not known. */
             readonly unpaidUnknown?: boolean;
@@ -1854,6 +1855,17 @@ export interface components {
             /** @description How much of the units' price this return refunded beyond what was left of it. Absent: 0. */
             readonly overpaidMinor?: number;
         };
+        readonly Balance: {
+            /**
+             * @description Who owes money for the purchase.
+             * @enum {string}
+             */
+            readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
+            /** @description What the buyer or the shop owes. It is positive. */
+            readonly amountMinor?: number;
+            /** @description What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this. */
+            readonly providerRefundsMinor?: number;
+        };
         readonly LineToBuy: {
             readonly name: string;
             readonly quantity: number;
@@ -1904,17 +1916,6 @@ export interface components {
         readonly FileWarning: {
             readonly warning: string;
             readonly line?: number;
-        };
-        readonly Balance: {
-            /**
-             * @description Who owes money for the purchase.
-             * @enum {string}
-             */
-            readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
-            /** @description What the buyer or the shop owes. It is positive. */
-            readonly amountMinor?: number;
-            /** @description What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this. */
-            readonly providerRefundsMinor?: number;
         };
         readonly LineSource: {
             readonly location: string;

@@ -287,6 +287,19 @@ export function parseOrder_misallocated(value: unknown) {
   };
 }
 
+export const optionalOfBalance = {
+  amountMinor: f.integer,
+  providerRefundsMinor: f.integer,
+};
+
+export function parseBalance(value: unknown) {
+  const from = f.fields(value, "Balance");
+  return {
+    owedBy: f.word<"buyer" | "shop" | "nobody" | "unknown">(from, "owedBy"),
+    ...f.optionalFields(from, optionalOfBalance),
+  };
+}
+
 export const optionalOfOrder = {
   adjustments: f.each(f.nested(parseAdjustment)),
   refundMinor: f.integer,
@@ -313,6 +326,7 @@ export const optionalOfOrder = {
   fulfillments: f.each(f.nested(parseFulfillment)),
   warnings: f.each(f.text),
   misallocated: f.each(f.nested(parseOrder_misallocated)),
+  balance: f.nested(parseBalance),
   hold: f.text,
 };
 
@@ -764,19 +778,6 @@ export function parseSalesReport(value: unknown) {
     total: f.nested(parseSalesReport_total)(from, "total"),
     periods: f.each(f.nested(parseSalesReport_periods))(from, "periods"),
     bestSellers: f.each(f.nested(parseSalesReport_bestSellers))(from, "bestSellers"),
-  };
-}
-
-export const optionalOfBalance = {
-  amountMinor: f.integer,
-  providerRefundsMinor: f.integer,
-};
-
-export function parseBalance(value: unknown) {
-  const from = f.fields(value, "Balance");
-  return {
-    owedBy: f.word<"buyer" | "shop" | "nobody" | "unknown">(from, "owedBy"),
-    ...f.optionalFields(from, optionalOfBalance),
   };
 }
 

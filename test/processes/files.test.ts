@@ -76,7 +76,7 @@ test("`export` writes orders, payments and taxes in a time zone, with decimal co
   const style = ["--time-zone", "Asia/Kathmandu", "--decimal", "comma"];
   for (const [words, row] of [
     [["taxes", "--from", "2020-01-01"], /\+05:45;payment;VAT;true;1,9;0;1,9;USD;;;'\+49 170;10;0;10;\r\n/],
-    [["payments", "--raw"], /\+05:45;payment;11,9;.*;\+49 170;\r\n/],
+    [["payments", "--raw"], /\+05:45;payment;11,9;.*;\+49 170;;0\r\n/],
     [["orders"], /\+05:45;buy;.*;11,9;11,9;/],
     [["movements"], /\+05:45;order-placed;/],
     [["leader"], /^order_number;.*\+05:45;buy;.*;11,9;11,9;/s],

@@ -1,11 +1,14 @@
 /** Finds unsettled and unconfirmed refunds before an erasure, which removes the references that are needed to pay them. */
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import type { Balance } from "../../market/money/balance.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 export interface OpenRefund {
   readonly orders: readonly number[];
   readonly references: readonly string[];
   readonly need: { readonly reason: string; readonly amountMinor: number };
+  /** Absent if the market runs a version without balances. */
+  readonly balance: Balance | undefined;
 }
 
 /** Returns `undefined` if the market runs a version that cannot list them. */
@@ -23,11 +26,26 @@ export async function findOpenRefunds(
       throw new CommandFailure(exitCodes.failure, message, ["Nothing was erased."]);
     }
     const page = (await response.json()) as { readonly data: readonly OpenRefund[]; readonly next?: string };
-    found.push(...page.data.map(({ orders, references, need }) => ({ orders, references, need })));
+    found.push(
+      ...page.data.map(({ orders, references, need, balance }) => ({ orders, references, need, balance })),
+    );
     if (page.next === undefined) return found;
     query.set("before", page.next);
   }
 }
 
-export const describeOpenRefund = ({ orders, references, need }: OpenRefund): string =>
-  `Money is open for order #${orders.join(", #")}: ${need.reason}, up to ${need.amountMinor} in minor units, payments ${JSON.stringify(references)}.`;
+/** Only the balance names a debt. If it is unknown, the need's amount says how much is in doubt. */
+export function describeOpenRefund({ orders, references, need, balance }: OpenRefund): string {
+  const { owedBy = "unknown", amountMinor, providerRefundsMinor } = balance ?? {};
+  const debt = {
+    buyer: `the buyer owes ${amountMinor} in minor units`,
+    shop: `you owe the buyer ${amountMinor} in minor units`,
+    nobody: "nothing is owed",
+    unknown: `up to ${need.amountMinor} in minor units in doubt`,
+  }[owedBy];
+  const refunds =
+    providerRefundsMinor === undefined
+      ? ""
+      : ` Refunds at the provider should total ${providerRefundsMinor}.`;
+  return `Money is open for order #${orders.join(", #")}: ${need.reason}, ${debt}, payments ${JSON.stringify(references)}.${refunds}`;
+}

@@ -84,7 +84,7 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
   );
   if (unshipped.length > 0 && !flags.json)
     console.error(
-      `These orders of the customer have units that are not yet shipped: #${unshipped.join(", #")}. Their metadata, including any address, is now erased. Unless you have the address elsewhere, cancel each order of which nothing has left. Of the others, return the unshipped units. Pay out the refunds that they then show.`,
+      `These orders of the customer have units that are not yet shipped: #${unshipped.join(", #")}. Their metadata, including any address, is now erased. Unless you have the address elsewhere, cancel each order of which nothing has left. Of the others, return the unshipped units. The balance of each purchase then shows what is to be refunded.`,
     );
   for (const { id } of active)
     console.error(

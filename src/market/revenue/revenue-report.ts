@@ -30,6 +30,10 @@ export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number 
 );
 export type PeriodBounds = CodecValue<typeof periodBounds>;
 
+/** Returns the index of the report's period that contains this quarter-hour, which must lie within the report. */
+export const periodIndexOf = (bounds: PeriodBounds, quarter: number): number =>
+  firstIndexWhere(0, bounds.length, (i) => (bounds[i] as number) > quarter) - 1;
+
 export const revenueReport = record("a report of sales", {
   /** The position of the last command that the report includes. */
   position: varint<Position>(),
@@ -81,13 +85,8 @@ export class RevenueReportBuilder {
     this.#cashByPeriod = bounds.slice(1).map(zeroCashTotals);
   }
 
-  /** Returns the index of the report's period that contains this quarter-hour, which must lie within the report. */
-  #periodIndexOf(quarter: number): number {
-    return firstIndexWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter) - 1;
-  }
-
   #periodTotalsFor<T>(periods: readonly T[], quarter: number): T {
-    return present(periods[this.#periodIndexOf(quarter)], "a quarter's period");
+    return present(periods[periodIndexOf(this.#bounds, quarter)], "a quarter's period");
   }
 
   addTotals(quarter: number, totals: RevenueTotals): void {
@@ -101,7 +100,7 @@ export class RevenueReportBuilder {
   addTaxes(entries: Iterable<TaxEntry>): void {
     for (const [quarter, name, totals] of entries)
       if (quarter >= this.first && quarter < this.end)
-        this.#taxes.add(this.#periodIndexOf(quarter), name, totals);
+        this.#taxes.add(periodIndexOf(this.#bounds, quarter), name, totals);
   }
 
   addItems(piece: Uint8Array): void {

@@ -3,6 +3,7 @@
  * prices.
  */
 
+import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -38,6 +39,7 @@ import { ImportSlot } from "../imports/import-slot.ts";
 import { notImportedProblem } from "../imports/import-submission.ts";
 import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
+import { readUnpaidMark } from "../orders/reading/read-unpaid.ts";
 import { fulfillmentRoutes } from "../orders/shipping/fulfillments-api.ts";
 import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/shipping/unshipped-orders.ts";
@@ -54,6 +56,17 @@ const parcelReply = describe(
   reply({ lines: array(reply({ line: integer, quantity: integer })), parts: partsReply }),
 );
 
+const unpaidFields = {
+  unpaid: describe(
+    "The buyer has yet to pay some or all of it, or of an earlier order of its purchase. The reply to a change omits this.",
+    boolean,
+  ),
+  unpaidUnknown: describe(
+    "Instead of `unpaid`: it is not recorded as fully paid, and what is open is not known.",
+    boolean,
+  ),
+};
+
 const packingReply = namedSchema(
   "PackingOrder",
   reply(
@@ -67,7 +80,7 @@ const packingReply = namedSchema(
       ),
       fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
     },
-    { customer: string, metadata, fulfillment, fulfillments, revision, parcel: parcelReply },
+    { customer: string, metadata, fulfillment, fulfillments, revision, parcel: parcelReply, ...unpaidFields },
   ),
 );
 
@@ -127,6 +140,12 @@ async function listOrdersToShip({
     const shown = location === undefined ? all : all.flatMap((order) => limitToLocation(order, location));
     if (parts >= partsPerPage && shown.length > 0) wanted = Math.min(wanted, found.length);
     for (const order of shown) parts += order.parts.length;
+    const byNumber = new Map(states.map((state) => [state.order.number, state]));
+    for (const order of shown.slice(0, wanted - found.length))
+      Object.assign(
+        order,
+        await readUnpaidMark(reads, present(byNumber.get(order.number), "a picked order")),
+      );
     if (found.push(...shown) > wanted) break;
   }
   const orders = found.slice(0, wanted);
@@ -149,7 +168,11 @@ async function showOrderToShip({ context, http, parameter: number }: Call<OrderN
       headers,
     );
   const { orders } = await new StockPicker(reads).pick([state]);
-  return respondData(http, JSON.stringify(orders[0]), headers);
+  return respondData(
+    http,
+    JSON.stringify({ ...orders[0], ...(await readUnpaidMark(reads, state)) }),
+    headers,
+  );
 }
 
 function createPackingState({ changeMonitor }: RouteContext) {
@@ -207,7 +230,7 @@ export const api = featureApi({
     ...fulfillmentRoutes("/to-ship", {
       allow: allowOperators("checkout", "fulfill"),
       reply: data(packingReply),
-      show: (history) => JSON.stringify(packingOrder(history)),
+      show: (history) => packingOrder(history),
     }),
   ],
 });

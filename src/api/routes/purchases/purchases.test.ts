@@ -361,7 +361,7 @@ describe("purchases", { concurrency: 4 }, () => {
       csv
         .trim()
         .split(/\r?\n/)
-        .map((row) => row.split(",").at(-1)),
+        .map((row) => row.split(",").at(-2)),
       ["paid_elsewhere", "0.64", "-0.46", "", "0.2"],
     );
   });

@@ -7,7 +7,7 @@ import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import { oneOfWords, timeZone } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
-import { parameter } from "../../http/schemas/url.ts";
+import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { computePeriodBounds, dayAt } from "./calendar.ts";
 
 /** The longest report: three years if grouped by day, and three months if grouped by hour. */
@@ -32,6 +32,7 @@ export const reportQuery = {
     `The length of a period; by default \`day\`. A report covers at most ${reportDaysMax.day} days by day, and ${reportDaysMax.hour} by hour.`,
     oneOfWords("hour", "day"),
   ),
+  unpaid: parameter("If true, also add up what is still unpaid, which takes longer.", queryBoolean),
 };
 
 const formatDay = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);

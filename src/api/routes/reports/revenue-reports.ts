@@ -23,6 +23,7 @@ import {
 import { balancesSince, correctionsSince, integritySince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { minProtocolFor } from "../../../protocol/service.ts";
+import { failureResponder } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -36,6 +37,7 @@ import { problem, replicasTooOld, tooManyListRequests } from "../../http/request
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
+import { readUnpaidTotals, type UnpaidTotals } from "./unpaid-totals.ts";
 
 /** Maximum number of reports that a front-end serves at once. Further requests get a 503. */
 const concurrentReportsMax = 16;
@@ -45,40 +47,63 @@ const reportUnavailableProblem = problem(
   "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
 );
 
+const unpaidUnavailableProblem = problem(
+  "unavailable",
+  "The unpaid orders of these days could not be added up in time. Choose a shorter period, or leave out unpaid=true.",
+);
+
+type ReportCall = Call<undefined, ValuesOf<typeof reportQuery>>;
+
 export class RevenueReports {
   #activeReportCount = 0;
 
-  read({ context, http, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
+  read(call: ReportCall): void {
+    const { context, http, query } = call;
     if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyListRequests);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return rejectRequest(http, bounds);
     if (!context.replicas.understand(minProtocolFor.reports)) return rejectRequest(http, replicasTooOld);
     this.#activeReportCount++;
-    const answer = (report?: RevenueReport): void => {
-      this.#activeReportCount--;
-      if (report === undefined) return failReadWith(http, reportUnavailableProblem);
-      const headers = addPositionHeader(uncachedHeaders(context, http, false), report.position);
-      return respondData(http, renderReport(context.renderer.currency, bounds, report), headers);
-    };
-    return withLinearizableFreshness(context, context.lease, (freshness) => {
-      if (freshness === undefined) return answer();
-      const withinMs = requestTimeouts.readDeadlineMs;
-      const withCash = hasRulesVersion(context.replicas.rules, integritySince);
-      const withTaxes = hasRulesVersion(context.replicas.rules, correctionsSince);
-      const withTaxable = hasRulesVersion(context.replicas.rules, balancesSince);
-      const asked = {
-        kind: "sales-report",
-        bounds,
-        withinMs,
-        ...(withCash && { withCash }),
-        ...(withTaxes && { withTaxes }),
-        ...(withTaxable && { withTaxable }),
-      } as const;
-      return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
-        answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
-      );
-    });
+    return void answerReport(call, bounds)
+      .catch(failureResponder(call, unpaidUnavailableProblem))
+      .finally(() => this.#activeReportCount--);
   }
+}
+
+async function answerReport({ context, http, query }: ReportCall, bounds: PeriodBounds): Promise<void> {
+  const report = await new Promise<RevenueReport | undefined>((resolve) =>
+    askForReport(context, bounds, resolve),
+  );
+  if (report === undefined) return failReadWith(http, reportUnavailableProblem);
+  const unpaid = query.unpaid ? await readUnpaidTotals(context, bounds) : undefined;
+  const headers = addPositionHeader(uncachedHeaders(context, http, false), report.position);
+  return respondData(http, renderReport(context.renderer.currency, bounds, report, unpaid), headers);
+}
+
+/** Calls `answer` once, and without a report if no replica makes it in time. */
+function askForReport(
+  context: Call["context"],
+  bounds: PeriodBounds,
+  answer: (report?: RevenueReport) => void,
+): void {
+  withLinearizableFreshness(context, context.lease, (freshness) => {
+    if (freshness === undefined) return answer();
+    const withinMs = requestTimeouts.readDeadlineMs;
+    const withCash = hasRulesVersion(context.replicas.rules, integritySince);
+    const withTaxes = hasRulesVersion(context.replicas.rules, correctionsSince);
+    const withTaxable = hasRulesVersion(context.replicas.rules, balancesSince);
+    const asked = {
+      kind: "sales-report",
+      bounds,
+      withinMs,
+      ...(withCash && { withCash }),
+      ...(withTaxes && { withTaxes }),
+      ...(withTaxable && { withTaxable }),
+    } as const;
+    return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
+      answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
+    );
+  });
 }
 
 /**
@@ -125,6 +150,7 @@ function renderReport(
   currency: string,
   bounds: PeriodBounds,
   { periods, bestSellers, cash, taxes }: RevenueReport,
+  unpaid: UnpaidTotals | undefined,
 ): string {
   const times = bounds.map((quarter) => new Date(quarter * quarterHourMs).toISOString());
   const total = zeroRevenueTotals();
@@ -141,7 +167,7 @@ function renderReport(
     currency,
     since: times[0],
     until: times.at(-1),
-    total: { ...total, ...(cash && renderPayments(total, totalCash)), taxes: totalTaxes },
+    total: { ...total, ...(cash && renderPayments(total, totalCash)), taxes: totalTaxes, ...unpaid?.total },
     periods: periods.map((period, i) => ({
       since: times[i],
       revenueMinor: period.revenueMinor,
@@ -149,6 +175,7 @@ function renderReport(
       units: period.units,
       ...(cash?.[i] && renderPayments(period, cash[i])),
       taxes: taxes && periodTaxes[i],
+      ...unpaid?.periods[i],
     })),
     bestSellers,
   };

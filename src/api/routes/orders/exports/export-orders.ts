@@ -10,6 +10,7 @@ import type { ValuesOf } from "../../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
 import { csvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
 import { orderConditions, orderConditionsProblem, toOrderSelection } from "../reading/order-conditions.ts";
+import { readUnpaid } from "../reading/read-unpaid.ts";
 import { exportPayments } from "./export-payments.ts";
 import { exportShipping } from "./export-shipping.ts";
 import { createOrderCsvFormatter, csvHeader } from "./orders-csv.ts";
@@ -31,7 +32,7 @@ export const orderExportParameters = {
   ),
   location: parameter("With `shipping=true`: only the units that this location packs.", text),
   revenue: parameter(
-    "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
+    "With `format=csv`: add the column `revenue`, whose sum is the revenue of `GET /reports/sales`.",
     queryBoolean,
   ),
 };
@@ -85,7 +86,14 @@ export async function* exportOrders(
       formatCsvLine,
     );
   const hasLocations = format === "csv" && (await reads.hasLocations());
-  const layout = { ...style, hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };
+  const layout = {
+    ...style,
+    hasSkus: true,
+    hasReturns: true,
+    hasLocations,
+    hasRevenue: revenue === true,
+    hasUnpaid: true,
+  };
   if (format === "csv") yield csvHeader(layout);
   for await (const orders of reads.orders(toOrderSelection(conditions))) {
     if (format === "jsonl") {
@@ -96,8 +104,9 @@ export async function* exportOrders(
       new Set(orders.flatMap(({ order }) => order.lines.map(({ id }) => id))),
     );
     const skus = new Map(Array.from(items.values(), ({ id, sku = "" }) => [id, sku] as const));
+    const unpaid = await readUnpaid(reads, orders);
     yield orders
-      .map(createOrderCsvFormatter(renderer.currency, { ...layout, skus, decimals: renderer.digits }))
+      .map(createOrderCsvFormatter(renderer.currency, { ...layout, skus, unpaid, decimals: renderer.digits }))
       .join("");
   }
 }

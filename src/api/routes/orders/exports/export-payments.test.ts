@@ -50,12 +50,12 @@ test("the sales report and the payments export count each payment and refund on 
       { paidMinor: 0, refundedMinor: 6095 },
     ],
   });
-  assert.deepEqual(await exported(1), ["0,payment,89,100,-20,4.9,0.1,4,0.33,0,USD,,,,"]);
+  assert.deepEqual(await exported(1), ["0,payment,89,100,-20,4.9,0.1,4,0.33,0,USD,,,,,0"]);
   assert.deepEqual(await exported(2), [
-    "0,return,-21,,,,,,,,USD,,,,",
-    "0,refund,-0.05,,,,,,,,USD,,'=1,,-0.05",
-    "1,exchange,4,25,0,0,0,0,0,-21,USD,,,,",
-    "2,exchange,-11,10,0,0,0,0,0,-21,USD,,,,",
+    "0,return,-21,,,,,,,,USD,,,,,",
+    "0,refund,-0.05,,,,,,,,USD,,'=1,,-0.05,",
+    "1,exchange,4,25,0,0,0,0,0,-21,USD,,,,,0",
+    "2,exchange,-11,10,0,0,0,0,0,-21,USD,,,,,0",
   ]);
   assert.deepEqual(
     (await exported(3)).map((row) => row.split(",")[2]),

@@ -7,7 +7,7 @@ import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
-import { currentReference, statedWay } from "../../../../market/money/order-payment.ts";
+import { currentReference, paymentAmount, statedWay } from "../../../../market/money/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -17,6 +17,7 @@ import type { OrderState } from "../../../../market/tables/rows.ts";
 import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
 import type { Cell, CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
+import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";
 
 interface Payment {
   readonly kind: "payment" | "exchange" | "exchange-return" | RefundStep["kind"];
@@ -32,7 +33,10 @@ interface Payment {
   readonly breakdown: Omit<RefundBreakdown, "taxes">;
   readonly taxes: readonly TaxWithBase[];
   readonly refundReference?: string | undefined;
-  readonly isPaidElsewhere?: boolean | undefined;
+  /** The money that bypassed the provider, if the row is marked so. It is negative if the buyer got it. */
+  readonly paidElsewhereMinor: number | undefined;
+  /** Absent for refunds. */
+  readonly unpaid?: Unpaid;
 }
 
 /** Finds the new orders of these orders' exchanges, except those that a restore has dropped. */
@@ -47,7 +51,11 @@ async function findCreditedOrders(
 }
 
 /** As in the sales report, a return is a credit only if an order has received it. */
-function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): Iterable<Payment> {
+function* paymentsAndRefunds(
+  state: OrderState,
+  credited: ReadonlySet<number>,
+  unpaid: Unpaid,
+): Iterable<Payment> {
   const { order } = state;
   if (order.side !== "buy") return;
   const { exchange, adjustments = [] } = order.details ?? {};
@@ -66,7 +74,8 @@ function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): 
       feeMinor: amountOf("fee"),
     },
     taxes: collectedTaxes(order),
-    isPaidElsewhere: statedWay(state) === "elsewhere",
+    paidElsewhereMinor: statedWay(state) === "elsewhere" ? paymentAmount(state) : undefined,
+    unpaid,
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));
   for (const {
@@ -78,18 +87,20 @@ function* paymentsAndRefunds(state: OrderState, credited: ReadonlySet<number>): 
     exchangedFor = -1,
     texts,
     isPaidElsewhere,
-  } of refunds)
+  } of refunds) {
+    const creditMinor = credited.has(exchangedFor) ? refundMinor : 0;
     yield {
       kind: credited.has(exchangedFor) ? "exchange-return" : kind,
       at,
       sign: -1,
       totalMinor: refundMinor,
-      creditMinor: credited.has(exchangedFor) ? refundMinor : 0,
+      creditMinor,
       breakdown,
       taxes,
       refundReference: refundReference(texts),
-      isPaidElsewhere,
+      paidElsewhereMinor: isPaidElsewhere ? creditMinor - refundMinor : undefined,
     };
+  }
 }
 
 /** One layout of the payments export. */
@@ -107,11 +118,13 @@ interface PaymentsLayout {
 
 const amountHeadings = {
   headings: "amount,goods,discount,shipping,fee,tax,included_tax,exchange_credit",
-  lastHeadings: ["paid_elsewhere"],
+  lastHeadings: ["paid_elsewhere", "unpaid"],
 };
 
-const paidElsewhereCell = ({ isPaidElsewhere, sign, totalMinor, creditMinor }: Payment): number | "" =>
-  isPaidElsewhere ? sign * (totalMinor - creditMinor) : "";
+const lastCells = ({ paidElsewhereMinor, unpaid }: Payment): readonly (number | "")[] => [
+  paidElsewhereMinor ?? "",
+  typeof unpaid === "number" ? unpaid : "",
+];
 
 function amountCells({ sign, totalMinor, creditMinor, breakdown, taxes }: Payment): readonly number[] {
   const { goodsMinor, discountMinor, shippingMinor, feeMinor } = breakdown;
@@ -134,11 +147,11 @@ const paymentsLayouts = {
         : [
             [
               ...amountCells(payment).map((amount, i) => (i > 0 && payment.sign < 0 ? "" : amount)),
-              paidElsewhereCell(payment),
+              ...lastCells(payment),
             ],
           ],
   },
-  parts: { ...amountHeadings, rows: (payment) => [[...amountCells(payment), paidElsewhereCell(payment)]] },
+  parts: { ...amountHeadings, rows: (payment) => [[...amountCells(payment), ...lastCells(payment)]] },
   taxes: {
     headings: "label,included,collected,refunded,net",
     lastHeadings: ["taxable_collected", "taxable_refunded", "taxable_net", "undetermined"],
@@ -201,9 +214,11 @@ export async function* exportPayments(
   const range = { after: Math.max(after, first - 1), before: Math.min(before, end) };
   for await (const orders of reads.orders(toOrderSelection({ ...others, ...range }))) {
     const credited = await findCreditedOrders(reads, orders);
+    const placed = orders.filter(({ order }) => isInPeriod(conditions, order.at));
+    const unpaid = await readUnpaid(reads, table.lastHeadings?.includes("unpaid") ? placed : []);
     yield orders
       .flatMap((state) =>
-        [...paymentsAndRefunds(state, credited)]
+        [...paymentsAndRefunds(state, credited, unpaid.get(state.order.number) ?? 0)]
           .filter(({ at }) => isInPeriod(conditions, at))
           .flatMap((payment) => rows(state, payment)),
       )

@@ -11,6 +11,7 @@ import { currentReference } from "../../../../market/money/order-payment.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { type CsvStyle, csvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import type { UnpaidOrders } from "../reading/read-unpaid.ts";
 
 const orderCsvColumns = [
   "order_number",
@@ -46,6 +47,8 @@ export interface OptionalColumns {
   readonly hasLocations?: boolean;
   /** Whether to include each line's revenue after returns and cancellations. Requires `hasReturns`. */
   readonly hasRevenue?: boolean;
+  /** Whether to include what is unpaid of each order. Only its first row has the amount, so that the column adds up. */
+  readonly hasUnpaid?: boolean;
 }
 
 export function csvHeader({
@@ -53,6 +56,7 @@ export function csvHeader({
   hasReturns = false,
   hasLocations = false,
   hasRevenue = false,
+  hasUnpaid = false,
   decimal,
 }: OptionalColumns & CsvStyle = {}): string {
   return csvLineFormatter(0, { decimal })([
@@ -61,6 +65,7 @@ export function csvHeader({
     ...(hasReturns ? ["returned"] : []),
     ...(hasLocations ? ["from"] : []),
     ...(hasRevenue ? ["revenue"] : []),
+    ...(hasUnpaid ? ["unpaid"] : []),
   ]);
 }
 
@@ -74,6 +79,7 @@ function formatSourceLocations({
 
 export interface CsvOptions extends OptionalColumns, CsvStyle {
   readonly skus?: SkusByItemId;
+  readonly unpaid?: UnpaidOrders;
   /** The number of decimal places in amounts. Defaults to that of the currency. */
   readonly decimals?: number;
 }
@@ -87,6 +93,8 @@ export function createOrderCsvFormatter(
     hasReturns = false,
     hasLocations = false,
     hasRevenue = false,
+    hasUnpaid = false,
+    unpaid,
     decimals = currencyDecimals(currency),
     ...style
   }: CsvOptions = {},
@@ -98,6 +106,7 @@ export function createOrderCsvFormatter(
     const reference = currentReference(state);
     const status = cancellation === undefined ? ["filled", ""] : ["cancelled", new Date(cancellation.at)];
     const remaining = hasReturns ? remainingUnits(order, { ...(returns && { returns }) }) : [];
+    const open = unpaid?.get(number) ?? 0;
     let rows = "";
     for (const [i, line] of lines.entries()) {
       const { id, name, quantity, priceMinor } = line;
@@ -109,6 +118,7 @@ export function createOrderCsvFormatter(
         ...(hasReturns ? [quantity - (remaining[i] ?? 0)] : []),
         ...(hasLocations ? [formatSourceLocations(line)] : []),
         ...(hasRevenue ? [{ minor: priceMinor * kept }] : []),
+        ...(hasUnpaid ? [i > 0 || open === "unknown" ? "" : { minor: open }] : []),
       ]);
     }
     return rows;

@@ -74,7 +74,7 @@ const orderLineSchema = namedSchema(
 );
 
 /**
- * The schemas of the fields that orders and holds have in common (see `Renderer.purchase`): first the required fields,
+ * The schemas of the fields that orders and holds have in common (see `basketForApi`): first the required fields,
  * then the optional ones.
  */
 export const purchaseRequiredFields = {
@@ -367,6 +367,7 @@ export const orderReply = namedSchema(
         ),
       ),
     ),
+    balance: balanceReply,
     hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
   }),
 );

@@ -1,6 +1,7 @@
 /** Reads a purchase's orders, and those that share its payments. Sharing is found here, so that a checkout pays nothing for it. */
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { changesAsOf } from "../../../../market/changes/order-changes.ts";
+import { type Balance, balanceOf } from "../../../../market/money/balance.ts";
 import { currentReference } from "../../../../market/money/order-payment.ts";
 import {
   collectPurchase,
@@ -16,10 +17,17 @@ export const referencesOf = (states: readonly OrderState[]): readonly string[] =
   ...new Set(states.flatMap((state) => currentReference(state) ?? [])),
 ];
 
-/** Leaves out what happened after the reads began, so that orders that are read one by one show the same moment. */
-export const readPurchase = (reads: TableReads, named: OrderNumber): Promise<PurchaseOrders> =>
+/**
+ * Leaves out what happened after the reads began, so that orders that are read one by one show the same moment.
+ * `loaded` is the named order, if the caller has read it already.
+ */
+export const readPurchase = (
+  reads: TableReads,
+  named: OrderNumber,
+  loaded?: OrderState,
+): Promise<PurchaseOrders> =>
   collectPurchase(named, async (number) => {
-    const state = await reads.order(number);
+    const state = loaded?.order.number === number ? loaded : await reads.order(number);
     if (state === undefined || state.order.position > reads.position) return undefined;
     return { order: state.order, ...changesAsOf(state, reads.position) };
   });
@@ -46,3 +54,6 @@ export async function readSharers(
   }
   return [...sharers].slice(0, sharersMax).sort((a, b) => a - b);
 }
+
+export const readBalance = async (reads: TableReads, purchase: PurchaseOrders): Promise<Balance> =>
+  balanceOf(purchase, (await readSharers(reads, purchase)).length > 0);

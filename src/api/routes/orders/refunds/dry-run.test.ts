@@ -25,8 +25,8 @@ const withoutTimes = (reply: object): object =>
   JSON.parse(JSON.stringify(reply, (key, value) => (/^(at|requestId)$|At$/.test(key) ? "" : value)));
 const oneOf = (line: number) => ({ lines: [{ line, quantity: 1 }] });
 
-for (const rules of [10, 11, 12])
-  test(`under rules ${rules}, a dry run changes nothing, and answers what the request then answers`, async (t) => {
+for (const rules of [10, 11, 12, 14])
+  test(`under rules ${rules}, a dry run changes nothing, and answers what the request and the purchase then answer`, async (t) => {
     const { send, ok, buy } = await openShop(t, rules);
     const random = seededRandom(testSeed);
     const pick = <T>(...all: T[]): T => all[integerBetween(random, 0, all.length - 1)] as T;
@@ -40,8 +40,16 @@ for (const rules of [10, 11, 12])
     ]);
     if (rules >= 11) unseen.add("write-off-too-large");
     if (rules >= 12) unseen.add("refunds/correct");
+    // The runs under earlier rules wait for the rare refusals.
+    if (rules >= 13) unseen.clear();
     for (let i = 0; i < (unseen.size > 0 ? 200 : byDepth(3, 15, 200)); i++) {
       const order = await buy();
+      if (rules >= 13) {
+        const card = { paid: "provider", reference: `pi_${pick(i, i, i, 0)}` };
+        await ok(`POST ${order}/payment`, pick<object>(card, { paid: "elsewhere" }, { paid: "unpaid" }));
+        const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }) };
+        if (random() < 0.5) await ok(`POST ${order}/exchange`, exchange);
+      }
       for (let step = 0; step < 6; step++) {
         const [refundMinor, refundId] = [pick(500, 1_070, 30_000), pick(1, 2)];
         if (random() < 0.15) await send(`POST ${order}/fulfillments`, oneOf(pick(0, 1)));
@@ -57,7 +65,9 @@ for (const rules of [10, 11, 12])
         const before = await ok(`GET ${order}`);
         const dry = await send(`POST ${order}/${action}?dryRun=true`, body);
         assert.deepEqual(await ok(`GET ${order}`), before);
-        assert.deepEqual(withoutTimes(dry), withoutTimes(await send(`POST ${order}/${action}`, body)));
+        const real = await send(`POST ${order}/${action}`, body);
+        if (real.data) real.data.balance = (await ok(`GET ${order}/purchase`)).balance;
+        assert.deepEqual(withoutTimes(dry), withoutTimes(real));
         unseen.delete(dry.error?.reason ?? action);
       }
     }
