@@ -67,7 +67,10 @@ async function open(
     }
     case "entered twice":
       await first.buy(item);
-      return [first, await second.buy(item, { ...second.pay(0, "unpaid"), reference: first.payments[0] })];
+      return [
+        first,
+        await second.buy(item, { ...second.pay(0, "unmarked unpaid"), reference: first.payments[0] }),
+      ];
     case "another order's id":
       await first.buy(item);
       return [

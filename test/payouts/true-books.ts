@@ -13,8 +13,8 @@ export const prices = { teapot: 6_400, vase: 8_400, cup: 1_800 } as const;
 export type Item = keyof typeof prices;
 const lines = [{ line: 0, quantity: 1 }];
 
-export async function openShop(t: TestContext) {
-  const shop = await shopFor(t);
+export async function openShop(t: TestContext, options?: Parameters<typeof shopFor>[1]) {
+  const shop = await shopFor(t, options);
   for (const [name, priceMinor] of Object.entries(prices)) await shop.add(name, { priceMinor, quantity: 50 });
   const market = new BazaarClient({ url: shop.world.url });
   t.after(() => market.close());
@@ -35,8 +35,11 @@ export const ways = [
   "cash",
   "unmarked cash",
   "unpaid",
+  "unmarked unpaid",
 ] as const;
 export type Way = (typeof ways)[number];
+
+export type TransferFate = "paid" | "failed" | "refused";
 
 type Statement =
   | { readonly paid: "provider"; readonly reference: string }
@@ -45,6 +48,7 @@ type Statement =
 export interface Entry {
   readonly reference?: string | undefined;
   readonly isCash?: boolean;
+  readonly isUnpaid?: boolean;
   /** What staff should have entered, if they did not. */
   readonly truth?: Statement;
 }
@@ -83,7 +87,8 @@ export class TruePurchase {
   }
 
   pay(amount: number, way: Way): Entry {
-    if (way === "unpaid") return { truth: { paid: "unpaid" } };
+    if (way === "unpaid") return { isUnpaid: true };
+    if (way === "unmarked unpaid") return { truth: { paid: "unpaid" } };
     if (way === "cash" || way === "unmarked cash") {
       this.owed += amount;
       return way === "cash" ? { isCash: true } : { truth: { paid: "elsewhere" } };
@@ -102,11 +107,12 @@ export class TruePurchase {
     return reference === id ? { reference } : { reference, truth: { paid: "provider", reference: id } };
   }
 
-  #add(order: number, item: Item, { truth }: Entry): void {
+  async #add(order: number, item: Item, { truth, isUnpaid }: Entry): Promise<void> {
     this.orders.push(order);
     this.owed -= prices[item] - this.value;
     this.value = prices[item];
     if (truth) this.misrecorded.push({ ...truth, order });
+    if (isUnpaid) await this.shop.ok(`POST /orders/${order}/payment`, { paid: "unpaid" });
   }
 
   async buy(item: Item, how: Way | Entry = "right"): Promise<this> {
@@ -115,7 +121,11 @@ export class TruePurchase {
       await this.shop.market.changeItem(name, { delta: 50 - quantity });
     const entry = typeof how === "string" ? this.pay(prices[item], how) : how;
     const { id } = await ok("POST /holds", { name: item, quantity: 1, customer: this.customer });
-    this.#add((await ok(`POST /holds/${id}/confirm`, { reference: entry.reference })).number, item, entry);
+    await this.#add(
+      (await ok(`POST /holds/${id}/confirm`, { reference: entry.reference })).number,
+      item,
+      entry,
+    );
     if (entry.isCash) await ok(`POST /orders/${this.number}/payment`, { paid: "elsewhere" });
     return this;
   }
@@ -132,7 +142,7 @@ export class TruePurchase {
       paidElsewhere: entry.isCash,
     };
     const { number } = await ok(`POST /orders/${this.number}/exchange`, body);
-    this.#add(number, item, entry);
+    await this.#add(number, item, entry);
     if (difference < 0 && !entry.isCash)
       this.unmarked.push({
         amount: -difference,
@@ -157,6 +167,18 @@ export class TruePurchase {
       amount,
       mark: () => ok(`${path}/refunds/correct`, { refundId, paidElsewhere: true }),
     });
+  }
+
+  /** Says that the newest order's last refund without a return, which is unmarked, should have had another amount. */
+  async correctRefund(from: number, to: number): Promise<void> {
+    const { refundId } = (await this.shop.ok(`GET /orders/${this.number}`)).refunds.at(-1);
+    await this.shop.ok(`POST /orders/${this.number}/refunds/correct`, { refundId, refundMinor: to });
+    this.lowerValue(to - from);
+  }
+
+  lowerValue(amount: number): void {
+    this.value -= amount;
+    this.owed += amount;
   }
 
   /** Refunds as much of the amount as the buyer's payments allow, and returns that. */
@@ -196,9 +218,9 @@ export class TruePurchase {
   }
 
   /** Whether the list of purchases that need staff has this one. */
-  async isListed(): Promise<boolean> {
+  async isListed(filter: { readonly unpaid?: boolean } = {}): Promise<boolean> {
     for (let before = this.number + 1; before > Math.min(...this.orders); ) {
-      const { purchases, next } = await this.shop.market.purchasesInNeed({ before, limit: 1 });
+      const { purchases, next } = await this.shop.market.purchasesInNeed({ ...filter, before, limit: 1 });
       if (purchases[0]?.orders.includes(this.number)) return true;
       before = Number(next ?? 0);
     }
@@ -206,10 +228,11 @@ export class TruePurchase {
   }
 
   /** Runs a payout program, and judges each transfer and the outcome. */
-  async payOut(status: "paid" | "failed" = "paid", client = this.shop.market): Promise<Payout> {
+  async payOut(status: TransferFate = "paid", client = this.shop.market): Promise<Payout> {
     const { books } = this.shop;
     const before = books.transfers.length;
-    const payout = await client.payOut(this.number, books.api(status), { record: true });
+    const provider = status === "refused" ? { ...books.api(), refund: async () => {} } : books.api(status);
+    const payout = await client.payOut(this.number, provider, { record: true });
     for (const { payment, amountMinor } of books.transfers.slice(before)) {
       assert.ok(this.payments.includes(payment), `${amountMinor} went to a stranger`);
       assert.ok(amountMinor <= this.owed, `${amountMinor} was sent, but ${this.owed} was due`);

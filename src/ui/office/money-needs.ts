@@ -304,8 +304,3 @@ export function adviceFor(
   });
   return { sentence, remedies };
 }
-
-export const describeNeed = (need: Need, facts: Omit<Purchase, "orders">, money: Money) => ({
-  problem: rowFor({ ...facts, need, orders: [] }, money, [])?.[0],
-  remedy: "",
-});

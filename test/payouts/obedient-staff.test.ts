@@ -1,0 +1,239 @@
+/**
+ * Staff who do exactly what they are told, with and without a payout program. The judge is true-books.ts. The laws:
+ * 1. Once the provider has refunded what the balance names, a known balance equals the books.
+ * 2. A preview shows the balance that the change then has.
+ * 3. No program's transfer exceeds what is due.
+ * 4. Within ten remedies, buyer and shop are even, and nothing is listed.
+ * 5. The report, the export and the books agree on what is unpaid.
+ * 6. One order without a correction, a failed transfer, a part payment or an erasure is never settled by hand.
+ */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import fc from "fast-check";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { BazaarClient } from "../../src/client/index.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { type Buyer, ObedientStaff } from "./obedient-staff.ts";
+import { checkOutRelease, needsRelease } from "./old-release.ts";
+import { sum } from "./provider-books.ts";
+import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
+
+const items = fc.constantFrom<Item>("teapot", "vase", "cup");
+const ways = fc.constantFrom("right", "right", "cash", "unpaid", "unpaid");
+const buyers: fc.Arbitrary<Buyer> = fc.record({
+  pays: fc.constantFrom(
+    "card",
+    "card",
+    "cash",
+    "cash",
+    "a part by card",
+    "a part in cash",
+    "nothing",
+    "nothing",
+  ),
+  chargebackBeyond: fc.constantFrom(undefined, undefined, 0, 0, 500, -50),
+});
+const acts = fc.record({
+  kind: fc.oneof(
+    { weight: 5, arbitrary: fc.constantFrom("refund", "refund", "exchange", "exchange", "correct") },
+    { weight: 1, arbitrary: fc.constantFrom("return", "cancel", "erase", "restate") },
+  ),
+  item: items,
+  way: ways,
+  amount: fc.constantFrom(100, 500, 1_000, 2_000, 4_600),
+  transfers: fc.constantFrom<TransferFate>("paid", "paid", "paid", "failed", "refused"),
+  /** Whether a late program, or staff in the dashboard, get to this act before the next. */
+  isPaidOut: fc.boolean(),
+  /** If set, staff carry out one remedy after the act. */
+  buyer: fc.option(buyers, { nil: undefined, freq: 2 }),
+});
+type Act = typeof acts extends fc.Arbitrary<infer Value> ? Value : never;
+type Program = "none" | "prompt" | "late" | "0.7" | "0.8";
+
+/** Checks law 2 on every request that has a preview. */
+function withPreviews(shop: Shop): Shop {
+  const ok: Shop["ok"] = async (request, body) => {
+    const order = /^POST (\/orders\/\d+)\/(refunds|return|cancel)/.exec(request)?.[1];
+    if (order === undefined) return await shop.ok(request, body);
+    const { balance } = await shop.ok(`${request}?dryRun=true`, body);
+    const reply = await shop.ok(request, body);
+    assert.deepEqual(balance, (await shop.ok(`GET ${order}/purchase`)).balance, `the preview of ${request}`);
+    return reply;
+  };
+  return { ...shop, ok };
+}
+
+/** One purchase, from its first order until nothing is owed. */
+class History {
+  readonly truth: TruePurchase;
+  readonly staff: ObedientStaff;
+  readonly #program: Program;
+  readonly #client: BazaarClient;
+  #hasCorrection = false;
+  #hasFailure = false;
+
+  constructor(shop: Shop, program: Program, client: BazaarClient) {
+    [this.#program, this.#client] = [program, client];
+    this.truth = new TruePurchase(withPreviews(shop));
+    this.staff = new ObedientStaff(this.truth, () => this.#runProgram("paid"));
+  }
+
+  async #runProgram(fate: TransferFate): Promise<void> {
+    if (this.#program === "none") return;
+    // The program of 0.7 reports to its log, so the office cannot advise on its failures.
+    const { outcome, reason } = await this.truth.payOut(
+      this.#program === "0.7" ? "paid" : fate,
+      this.#client,
+    );
+    this.#hasFailure ||= outcome === "failed" || (outcome === "refused" && reason === undefined);
+  }
+
+  /** Checks law 1. Returns what the buyer owes by the books, once the provider has refunded what the balance names. */
+  async #checkBalance(): Promise<number> {
+    const { balance } = await this.staff.purchase();
+    assert.ok(balance);
+    const { owedBy, amountMinor = 0, providerRefundsMinor = this.staff.refunded } = balance;
+    const debt = providerRefundsMinor - this.staff.refunded - this.truth.owed;
+    if (owedBy !== "unknown" || balance.providerRefundsMinor !== undefined)
+      assert.equal(
+        owedBy === "shop" ? -amountMinor : amountMinor,
+        debt,
+        `the buyer owes ${debt}: ${JSON.stringify(balance)}`,
+      );
+    return debt;
+  }
+
+  async #afterChange(fate: TransferFate, isPaidOut: boolean): Promise<void> {
+    await this.#checkBalance();
+    if (isPaidOut || this.#program !== "late") await this.#runProgram(fate);
+    if (isPaidOut || this.#program !== "none") await this.staff.readBalance(this.#program !== "none");
+    await this.#checkBalance();
+  }
+
+  async #change({ kind, item, way, amount }: Act): Promise<unknown> {
+    const { truth, staff } = this;
+    // After a settlement by hand, the office advises only on further refunds.
+    if (staff.done.has("settle") && !["refund", "return", "cancel"].includes(kind)) return;
+    if (kind === "erase") return await truth.erase();
+    if (kind === "restate") return truth.isErased || (await staff.press({ kind: "check-again" }));
+    if (truth.value === 0) return;
+    if (kind === "exchange")
+      return await truth.exchange(item, truth.isErased && way === "right" ? "cash" : way);
+    if (kind === "return" || kind === "cancel") return await truth.refund(kind, way === "cash");
+    if (kind === "refund") return amount < truth.value && (await truth.refund(amount, way === "cash"));
+    const last = (await truth.shop.ok(`GET /orders/${truth.number}`)).refunds?.at(-1);
+    // The smallest amount stands for a withdrawal.
+    const right = amount === 100 ? 0 : amount;
+    if (!last?.refundMinor || last.paidElsewhere || right === last.refundMinor || right >= truth.value)
+      return;
+    this.#hasCorrection = true;
+    return await truth.correctRefund(last.refundMinor, right);
+  }
+
+  async perform(act: Act): Promise<void> {
+    await this.#change(act);
+    await this.#afterChange(act.transfers, act.isPaidOut);
+    if (act.buyer && (await this.staff.followAdvice(act.buyer)))
+      await this.#afterChange("paid", act.isPaidOut);
+  }
+
+  /** Checks law 5. All other purchases of the shop have ended even. */
+  async checkUnpaid(): Promise<void> {
+    const { ok, world } = this.truth.shop;
+    const day = (await ok(`GET /orders/${this.truth.number}`)).at.slice(0, 10);
+    const { unpaidMinor, unpaidUnknown } = (await ok(`GET /reports/sales?from=${day}&to=${day}&unpaid=true`))
+      .total;
+    const csv = await (await fetch(`${world.url}/orders?format=csv&payments=true`)).text();
+    const cells = csv
+      .trim()
+      .split(/\r?\n/)
+      .filter((row) => /,(payment|exchange),/.test(row))
+      .map((row) => row.split(",").at(-1));
+    assert.deepEqual(
+      [sum(cells.map((cell) => Math.round(Number(cell) * 100))), cells.filter((cell) => cell === "").length],
+      [unpaidMinor, unpaidUnknown],
+    );
+    if (unpaidMinor + unpaidUnknown > 0)
+      assert.ok(await this.truth.isListed({ unpaid: true }), "it is listed");
+    if (unpaidUnknown > 0) return;
+    const debt = Math.max(0, await this.#checkBalance());
+    // A refund that was paid and then corrected downwards is owed, but is not an unpaid order.
+    assert.equal(unpaidMinor, this.#hasCorrection ? Math.min(unpaidMinor, debt) : debt, "what is unpaid");
+  }
+
+  /** Checks laws 4 and 6. */
+  async finish(pays: Buyer["pays"]): Promise<void> {
+    const { truth, staff } = this;
+    let remedies = 0;
+    do {
+      assert.ok(remedies++ <= 10, "the remedies end");
+      await this.#afterChange("paid", true);
+    } while (await staff.followAdvice({ pays }));
+    assert.deepEqual(
+      { owed: truth.owed, isListed: await truth.isListed({ unpaid: true }) },
+      { owed: 0, isListed: false },
+    );
+    const isUnusual =
+      this.#hasCorrection || this.#hasFailure || truth.isErased || staff.done.has("part payment");
+    if (truth.orders.length === 1 && !isUnusual)
+      assert.ok(!staff.done.has("settle"), "it needs no settlement by hand");
+  }
+}
+
+/** Returns all that staff have done. */
+async function checkLaws(t: TestContext, program: Program, numRuns: number): Promise<ReadonlySet<string>> {
+  const Client: typeof BazaarClient =
+    program === "0.7" || program === "0.8"
+      ? (await import(`${checkOutRelease(t, program)}src/client/index.ts`)).BazaarClient
+      : BazaarClient;
+  const done = new Set<string>();
+  let evenShop: Shop | undefined;
+  const property = fc.asyncProperty(
+    items,
+    ways,
+    fc.array(acts, { minLength: 2, maxLength: 8 }),
+    fc.constantFrom("card", "cash", "nothing"),
+    async (item, way, drawn, pays) => {
+      const shop = evenShop ?? (await openShop(t));
+      evenShop = undefined;
+      const client = new Client({ url: shop.world.url });
+      t.after(() => client.close());
+      const history = new History(shop, program, client);
+      await history.truth.buy(item, way);
+      for (const act of drawn) await history.perform(act);
+      await history.checkUnpaid();
+      await history.finish(pays);
+      for (const name of history.staff.done) done.add(name);
+      // The report and the export read all orders.
+      if (shop.world.market.orders.length < 40) evenShop = shop;
+    },
+  );
+  await fc.assert(property, { numRuns, seed: testSeed });
+  return done;
+}
+
+const everywhere = ["record-payment", "set-off", "part payment", "cancel-order", "pay-another-way", "settle"];
+const withOutcomes = [...everywhere, "chargeback", "check-again"];
+const cases: readonly (readonly [name: string, program: Program, expected: readonly string[]])[] = [
+  ["without a payout program", "none", [...everywhere, "dashboard"]],
+  ["with a program", "prompt", [...withOutcomes, "record-refund"]],
+  ["with a program that is late, or stopped for a while", "late", withOutcomes],
+  ["with the client of 0.7", "0.7", everywhere],
+  ["with the client of 0.8", "0.8", withOutcomes],
+];
+
+for (const [name, program, expected] of cases) {
+  const isOld = program === "0.7" || program === "0.8";
+  test(
+    `staff who do as they are told end even with the buyer, ${name}`,
+    isOld ? needsRelease(program) : {},
+    async (t) => {
+      const done = await checkLaws(t, program, isOld ? byDepth(3, 8, 150) : byDepth(8, 25, 400));
+      // Only a full run draws enough histories to meet each of these whatever the seed.
+      assert.deepEqual(
+        byDepth([], [], expected).filter((each) => !done.has(each)),
+        [],
+      );
+    },
+  );
+}
