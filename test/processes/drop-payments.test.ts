@@ -3,7 +3,7 @@
  * server. Every payment must end as exactly one order or one refund.
  */
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import Stripe from "stripe";
 import { netBalanceMinor, type Session } from "../../examples/drop/demo/stand-in-session.ts";
@@ -230,20 +230,6 @@ test("the example shop turns every payment into one order or one refund", async 
   );
 
   await t.test(
-    "putting another order's payment id into an order's metadata does not trigger a refund",
-    async () => {
-      const [own, other] = [await buy(), await buy()];
-      const changed = await operator.changeOrder(own.number, {
-        metadata: { [other.session.payment]: "mine" },
-      });
-      assert.deepEqual(
-        [changed.kind, await refunded(own.session), other.session.refunds],
-        ["changed", [], []],
-      );
-    },
-  );
-
-  await t.test(
     "a pending bank debit extends the hold by days, and becomes an order when the money arrives",
     async () => {
       const buyer = await newBuyer();
@@ -339,8 +325,9 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.equal(back.headers.get("location"), "/#cancelled");
       await assertEnds(early, cancelled, "refunded", [cancelled]);
 
-      // Delete the shop's saved feed position, so that it replays the whole feed. It must not refund the cancellation
-      // twice.
+      // Reset the shop's saved positions one after the other, so that it replays the whole feed. It must not refund
+      // the cancellation twice.
+      await caughtUp();
       await shop.stop("SIGKILL");
       standIn.refundRepliesByKey.clear();
       rmSync(market.file("position.txt"), { force: true });
@@ -356,6 +343,10 @@ test("the example shop turns every payment into one order or one refund", async 
         1,
         "a 429 repeats no earlier change",
       );
+      await shop.stop("SIGKILL");
+      writeFileSync(market.file("position.txt.payouts"), "0");
+      shop = await startShop();
+      await caughtUp();
       assert.doesNotMatch(shop.output.stdout + shop.output.stderr, /refund/);
     },
   );
@@ -382,7 +373,7 @@ test("the example shop turns every payment into one order or one refund", async 
       for (const { payment } of [failing, refused])
         await eventually(
           "the alert",
-          () => shop.output.stderr.includes(`refund ${payment} by hand`),
+          () => shop.output.stderr.includes(`check ${payment} by hand`),
           waitTimeoutMs,
         );
     },
@@ -404,6 +395,9 @@ test("the example shop turns every payment into one order or one refund", async 
       await runSuccessfully(market, "key", "resume", `${key.apiKey.id}`);
       await mailed("after-restore");
       assert.match(shop.output.stderr, /the market was restored, and lost/);
+      const { session, number } = await buy();
+      await operator.cancelOrder(number);
+      assert.deepEqual(await refunded(session), [15_390]);
     },
   );
 });

@@ -1,23 +1,23 @@
-/** Staff refund and correct, while the example shop, its releases 0.6 and 0.7, and the manual's program pay through a mock of Stripe. */
+/** Staff refund and correct, while the example shop, its releases 0.6 to 0.8, and the manual's program pay through a mock of Stripe. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { netBalanceMinor } from "../../examples/drop/demo/stand-in-session.ts";
-import { collectOutput, hasExited } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/lib/assert.ts";
+import { startManualProgram, thisCheckout } from "../payouts/manual-program.ts";
 import { checkOutRelease, needsRelease } from "../payouts/old-release.ts";
 import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
-import { registerCleanup, temporaryDirectory } from "./market.test-support.ts";
-
-const root = new URL("../../", import.meta.url);
 
 test("refunds are paid out once", async (t) => {
   const drop = await startDropShop(t);
   const { operator, standIn, lines, refundInDashboard } = drop;
   let shop = await drop.startShop();
+
+  /** Why the back office lists a purchase, with the amount. */
+  async function needOf(order: number): Promise<string> {
+    const need = (await operator.purchasesInNeed({ order })).purchases[0]?.need;
+    return need ? `${need.reason} ${need.amountMinor}` : "";
+  }
 
   /** Buys goods for 149.00, with 4.90 of shipping. */
   async function buy() {
@@ -33,7 +33,7 @@ test("refunds are paid out once", async (t) => {
       correct: (refundId: number, right: object) =>
         send(operator.correctRefund(number, { refundId, ...right })),
       takeBack: (more = {}) => send(operator.returnUnits(number, { lines, ...more })),
-      /** Asserts Stripe's transfers, including failed ones, and the order's note. */
+      /** Asserts Stripe's transfers, including failed ones, and the purchase's need, or a released shop's note. */
       async shows(transfers: readonly number[], note = /^$/): Promise<void> {
         await drop.caughtUp();
         await drop.delivered(session);
@@ -41,7 +41,9 @@ test("refunds are paid out once", async (t) => {
           session.refunds.map(({ amount }) => amount),
           transfers,
         );
-        for (const { metadata } of await buyer.orders()) assert.match(metadata?.payout ?? "", note);
+        for (const { metadata } of await buyer.orders())
+          assert.match(metadata?.payout ?? "", drop.isReleased() ? note : /^$/);
+        if (!drop.isReleased()) assert.match(await needOf(number), note);
       },
     };
   }
@@ -56,21 +58,19 @@ test("refunds are paid out once", async (t) => {
     await order.shows([100]);
   });
 
-  await t.test("a refund of an unknown payment is noted, unless it was paid elsewhere", async () => {
+  await t.test("an unknown payment is listed with the refunds that were not paid elsewhere", async () => {
     const sold = await operator.order({ name: "FishCo", quantity: 1, reference: "cash" });
     assert.ok(sold.kind === "placed");
     for (const paidElsewhere of [true, false]) {
       await operator.refundOrder(sold.order.number, { refundMinor: 100, paidElsewhere });
       await drop.caughtUp();
-      const found = await operator.orderByNumber(sold.order.number);
-      assert.ok(found.kind === "found");
-      assert.match(found.order.payoutNote ?? "", paidElsewhere ? /^$/ : /may be unpaid/);
+      assert.equal(await needOf(sold.order.number), `no-payment ${paidElsewhere ? 0 : 100}`);
     }
   });
 
   for (const isRetried of [true, false])
     await t.test(
-      `a failed transfer is noted until staff ${isRetried ? "retry it" : "pay otherwise"}, and other refunds are paid`,
+      `a failed transfer is listed until staff ${isRetried ? "retry it" : "pay otherwise"}, and other refunds are paid`,
       async () => {
         const order = await buy();
         order.session.nextRefund = "pending";
@@ -78,9 +78,9 @@ test("refunds are paid out once", async (t) => {
         await order.shows([14_900]);
         order.session.nextRefund = "succeeded";
         standIn.endRefunds(order.session, "failed");
-        await order.shows([14_900], /owed \$149, because a transfer failed/);
+        await order.shows([14_900], /failed 14900$/);
         await order.refund(90);
-        await order.shows([14_900, 90], /owed \$149,/);
+        await order.shows([14_900, 90], /failed 14900$/);
         await (isRetried
           ? refundInDashboard(order.session, 14_900)
           : order.correct(1, { paidElsewhere: true }));
@@ -95,7 +95,7 @@ test("refunds are paid out once", async (t) => {
     const order = await buy();
     order.session.nextRefund = "failed";
     await order.refund(500);
-    await order.shows([500], /owed \$5,/);
+    await order.shows([500], /failed 500$/);
     order.session.nextRefund = "succeeded";
     await order.correct(1, { refundMinor: 0 });
     await order.shows([500]);
@@ -106,7 +106,7 @@ test("refunds are paid out once", async (t) => {
   await t.test("a refund in Stripe's dashboard is not repeated when staff record its return", async () => {
     const order = await buy();
     await refundInDashboard(order.session, 14_900);
-    await order.shows([14_900], /\$149 too little/);
+    await order.shows([14_900], /shortfall 14900$/);
     await order.takeBack();
     await order.shows([14_900]);
   });
@@ -118,11 +118,8 @@ test("refunds are paid out once", async (t) => {
       await order.refund(5_000, { line: 0 });
       await order.shows([5_000]);
       await order.correct(1, { refundMinor: 500 });
-      await order.shows([5_000], /\$45 too little/);
+      await order.shows([5_000], /shortfall 4500$/);
       assert.match(await order.buyer.followLink(order.number), /^409 There is nothing to pay/);
-      const history = await operator.orderHistory(order.number);
-      assert.ok(history.kind === "found");
-      assert.equal(history.changes.filter(({ kind }) => kind === "order-changed").length, 1);
       await operator.cancelOrder(await drop.exchange(order.number, 14_400));
       await order.shows([5_000, 9_900]);
     },
@@ -133,37 +130,30 @@ test("refunds are paid out once", async (t) => {
     order.session.dispute = "needs_response";
     await order.refund(1_000, { reference: "du_1", paidElsewhere: true, line: 0 });
     await order.takeBack();
-    await order.shows([], /owed \$139, .* disputed/);
+    await order.shows([], /refused 13900$/);
     order.session.dispute = "won";
     await order.correct(1, { refundMinor: 0 });
     await order.shows([14_900]);
   });
 
-  await t.test(
-    "a refused refund does not block the feed when its key is used for a larger amount",
-    async () => {
-      const order = await buy();
-      order.session.nextRefund = "refused";
-      await order.refund(100);
-      await order.shows([], /owed \$1, but Stripe refused/);
-      await order.refund(200);
-      await order.shows([], /owed \$3, but Stripe refused/);
-    },
-  );
-
-  const needOf = async (number: number): Promise<string | undefined> =>
-    (await operator.purchasesInNeed()).purchases.find(({ orders }) => orders.includes(number))?.need?.reason;
+  await t.test("the link does not collect a difference that staff collect", async () => {
+    const order = await buy();
+    const dearer = await drop.exchange(order.number, 16_900);
+    for (const payment of [{ paid: "unpaid" }, { paid: "elsewhere", amountMinor: 1_500 }] as const) {
+      assert.equal((await operator.setPayment(dearer, payment)).kind, "changed");
+      assert.match(await order.buyer.followLink(dearer), /^409 There is nothing to pay/);
+    }
+  });
 
   await t.test("a payment that is larger than its order is listed, and nothing is paid from it", async () => {
     const [order, larger] = [await buy(), await drop.buy("card", 20_000)];
     await operator.setPayment(larger.number, { paid: "elsewhere" });
     await operator.setPayment(order.number, { paid: "provider", reference: `${larger.session.payment}` });
     await order.refund(100);
-    await order.shows([], /received more than was charged/);
-    assert.deepEqual([await needOf(order.number), larger.session.refunds], ["surplus", []]);
+    await order.shows([], /surplus 4710$/);
+    assert.deepEqual(larger.session.refunds, []);
     await operator.setPayment(order.number, { paid: "provider", reference: `${order.session.payment}` });
     await order.shows([100]);
-    assert.equal(await needOf(order.number), undefined);
   });
 
   await t.test(
@@ -176,19 +166,19 @@ test("refunds are paid out once", async (t) => {
       await operator.setPayment(order.number, { paid: "elsewhere" });
       await operator.setPayment(dearer, { paid: "provider", reference: `${difference.payment}` });
       await operator.cancelOrder(dearer);
-      await order.shows([], /owed \$149, but Stripe holds nothing more/);
+      await order.shows([], /exceeds-payments 14900$/);
       assert.deepEqual(await drop.refunded(difference), [2_000]);
     },
   );
 
-  /** Both today's shop and that of 0.7 must pass this. */
+  /** Today's shop and those of 0.7 and 0.8 must pass this. */
   async function assertFollowsCorrections(): Promise<void> {
     const order = await buy();
     const copy = await operator.order({ name: "FishCo", quantity: 1, reference: `${order.session.payment}` });
     assert.ok(copy.kind === "placed");
     await operator.cancelOrder(copy.order.number);
     await order.refund(490, { of: "shipping" });
-    await order.shows([], /may be unpaid/);
+    await order.shows([], /may be unpaid|shared 490$/);
     await operator.setPayment(copy.order.number, { paid: "unpaid" });
     await order.shows([490]);
     const cheaper = await operator.exchange(order.number, {
@@ -206,25 +196,52 @@ test("refunds are paid out once", async (t) => {
     assertFollowsCorrections,
   );
 
-  await t.test("the example shop of 0.7, with its own client", needsRelease("0.7"), async () => {
-    await shop.stop("SIGKILL");
-    shop = await drop.startShop(checkOutRelease(t, "0.7"));
+  for (const release of ["0.8", "0.7"] as const)
+    await t.test(`the example shop of ${release}, with its own client`, needsRelease(release), async () => {
+      await shop.stop("SIGKILL");
+      shop = await drop.startShop(checkOutRelease(t, release));
+      const order = await buy();
+      await order.refund(100, { of: "shipping", paidElsewhere: true });
+      await order.shows([]);
+      order.session.nextRefund = "failed";
+      await order.correct(1, { paidElsewhere: false });
+      await order.shows([100], /a transfer failed/);
+      order.session.nextRefund = "succeeded";
+      await refundInDashboard(order.session, 100);
+      await order.shows([100, 100]);
+      const dearer = await drop.exchange(order.number, 16_900);
+      await operator.setPayment(dearer, { paid: "unpaid" });
+      const difference = await order.buyer.openDifference(dearer);
+      await drop.pay(difference);
+      await operator.returnUnits(dearer, { lines });
+      await order.shows([100, 100, 14_900]);
+      assert.deepEqual(await drop.refunded(difference), [2_000]);
+      await assertFollowsCorrections();
+
+      const setOff = await buy();
+      const unpaid = await drop.exchange(setOff.number, 17_900);
+      await operator.setPayment(unpaid, { paid: "unpaid" });
+      await operator.refundOrder(unpaid, { refundMinor: 2_000 });
+      await operator.setPayment(unpaid, { paid: "elsewhere", amountMinor: 1_000 });
+      await setOff.shows([]);
+      await operator.refundOrder(unpaid, { refundMinor: 500 });
+      await setOff.shows([500]);
+    });
+
+  await t.test("today's shop replaces the notes of 0.7 by outcomes", needsRelease("0.7"), async () => {
     const order = await buy();
-    await order.refund(100, { of: "shipping", paidElsewhere: true });
-    await order.shows([]);
     order.session.nextRefund = "failed";
-    await order.correct(1, { paidElsewhere: false });
-    await order.shows([100], /a transfer failed/);
-    order.session.nextRefund = "succeeded";
-    await refundInDashboard(order.session, 100);
-    await order.shows([100, 100]);
-    const dearer = await drop.exchange(order.number, 16_900);
-    const difference = await order.buyer.openDifference(dearer);
-    await drop.pay(difference);
-    await operator.returnUnits(dearer, { lines });
-    await order.shows([100, 100, 14_900]);
-    assert.deepEqual(await drop.refunded(difference), [2_000]);
-    await assertFollowsCorrections();
+    await order.refund(490, { of: "shipping" });
+    await order.shows([490], /a transfer failed/);
+    await drop.exchange(order.number, 14_900);
+    await order.shows([490], /a transfer failed/);
+    await drop.caughtUp();
+    await shop.stop("SIGKILL");
+    const doneFile = drop.market.file("position.txt.notes-removed");
+    for (const file of [doneFile, drop.market.file("position.txt.payouts")]) rmSync(file);
+    shop = await drop.startShop();
+    await eventually("the removal", () => existsSync(doneFile), waitTimeoutMs);
+    await order.shows([490], /failed 490$/);
   });
 
   await t.test("the example shop of 0.6, with its own client", needsRelease("0.6"), async (old) => {
@@ -283,48 +300,32 @@ test("refunds are paid out once", async (t) => {
 
   await t.test(
     "the program in docs/payouts.md pays once, although it and that of 0.7 both read the whole feed",
-    async () => {
+    async (part) => {
       const earlier = [...standIn.sessions.values()];
       const [plain, failing, disputed] = [await buy(), await buy(), await buy()];
       const balance = netBalanceMinor(earlier);
       await shop.stop("SIGKILL");
       standIn.refundRepliesByKey.clear();
-      const mock = JSON.stringify({ protocol: "http", host: "127.0.0.1", port: new URL(standIn.url).port });
       const [recording, reading] = [
         await operator.addKey({ name: "payouts", scopes: ["read", "checkout"] }),
         await operator.addKey({ name: "old payouts", scopes: ["read"] }),
       ];
       assert.ok(recording.kind === "added" && reading.kind === "added");
-      const programs = [root, needsRelease("0.7").skip ? root : checkOutRelease(t, "0.7")].map((checkout) => {
-        const [, code] =
-          /^```js\n(.*?)^```/ms.exec(readFileSync(new URL("docs/payouts.md", checkout), "utf8")) ?? [];
-        const source = present(code, "the program")
-          .replace("bazaar-client", `${checkout}src/client/index.ts`)
-          .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
-          .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
-        assert.ok(source.includes(mock), "the program must call only the mock");
-        const env = {
-          BAZAAR_URL: drop.market.url,
-          BAZAAR_KEY: (checkout === root ? recording : reading).secret,
-          STRIPE_SECRET_KEY: standIn.secretKey,
-        };
-        const cwd = temporaryDirectory(t);
-        writeFileSync(join(cwd, "pay.mjs"), source);
-        const child = spawn(process.execPath, ["pay.mjs"], { cwd, env });
-        registerCleanup(t, () => void child.kill("SIGKILL"));
-        return { child, output: collectOutput(child) };
-      });
+      const programs = [
+        thisCheckout,
+        needsRelease("0.7").skip ? thisCheckout : checkOutRelease(t, "0.7"),
+      ].map((checkout) =>
+        startManualProgram(
+          part,
+          checkout,
+          drop.market.url,
+          (checkout === thisCheckout ? recording : reading).secret,
+          standIn,
+        ),
+      );
       const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
-        const line = `\n${number} { outcome: '${outcome}', amountMinor: ${amount}`;
-        for (const { child, output } of programs)
-          await eventually(
-            line,
-            () => {
-              assert.ok(!hasExited(child), output.stderr);
-              return [" }", ", reason"].some((end) => output.stdout.includes(line + end));
-            },
-            waitTimeoutMs,
-          );
+        const line = new RegExp(`^${number} { outcome: '${outcome}', amountMinor: ${amount}\\b`, "m");
+        for (const program of programs) await program.prints(line);
       };
 
       failing.session.nextRefund = "failed";

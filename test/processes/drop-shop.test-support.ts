@@ -1,5 +1,6 @@
 /** A market and a mock of Stripe for the example shop, with what its buyers and staff do. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import type { Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
@@ -30,6 +31,8 @@ export async function startDropShop(t: TestContext) {
   registerCleanup(t, () => standIn.close());
 
   let shop: Program;
+  /** Released shops pay in the same loop that sends their mails. */
+  let isReleased = false;
   const startShop = async (root?: URL) => {
     const program = startDropProgram(
       "shop/server.ts",
@@ -49,7 +52,7 @@ export async function startDropShop(t: TestContext) {
     );
     registerCleanup(t, () => program.stop("SIGKILL"));
     await program.says(/^ready/m);
-    shop = program;
+    [shop, isReleased] = [program, root !== undefined];
     return program;
   };
 
@@ -123,8 +126,11 @@ export async function startDropShop(t: TestContext) {
   /** Waits until the shop has processed the change feed so far, by placing a marker order and waiting for its email. */
   const caughtUp = async () => {
     const customer = `mark-${++marks}`;
-    await operator.order({ name: "FishCo", quantity: 1, customer });
+    const { facts } = await operator.order({ name: "FishCo", quantity: 1, customer });
     await shop.says(new RegExp(`^mail to ${customer}:`, "m"));
+    const paidUntil = (): number => Number(readFileSync(market.file("position.txt.payouts"), "utf8"));
+    if (!isReleased)
+      await eventually("the payouts", () => paidUntil() >= Number(facts.position), waitTimeoutMs);
   };
   const refunded = async ({ refunds }: Session) => {
     await caughtUp();
@@ -186,6 +192,7 @@ export async function startDropShop(t: TestContext) {
     act,
     assertEnds,
     startShop,
+    isReleased: () => isReleased,
     delivered,
   };
 }

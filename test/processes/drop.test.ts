@@ -216,7 +216,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await pressButton(winner, "Cancel the order");
   await waitForHeading(loser, "A pair came back");
   await drop.says(/^mail to guest-\w+: Tern 01 \/ 44 is reserved for you/m);
-  await drop.says(/^refunded pi_\w+: order 0 is cancelled/m);
+  await drop.says(/^refunded pi_\w+: re_/m);
   await pressButton(loser, "Pay now");
   await pressButton(loser, "Pay by bank debit");
   await waitForHeading(loser, "Waiting for your bank");
@@ -345,7 +345,7 @@ if (isFullDepth) {
 
     await follow("Orders", "#1");
     await submit("Return units", { [large]: "1" }, "Return them");
-    await drop.says(/^refunded pi_\w+: order 1 has a return/m);
+    await drop.says(/^refunded pi_\w+: re_/m);
     await assertStock([8, 8], [12, 12]);
     await assertBalance(490);
     assert.deepEqual(wrong, []);

@@ -39,6 +39,8 @@ export interface Session {
   readonly refunds: Refund[];
   /** The status that the next refund starts with, or "refused" to make the refund request fail. */
   nextRefund: Refund["status"] | "refused";
+  /** Makes new refund requests fail with a 500, before or after the refund is made. */
+  serverError?: "before" | "after" | undefined;
   dispute?: "needs_response" | "lost" | "won";
   discount: number;
   recipient?: object;

@@ -47,6 +47,10 @@ const jsonReply = (content: object, status = 200): Reply => ({
 });
 const errorReply = (status: number, code: string, message: string): Reply =>
   jsonReply({ error: { type: "invalid_request_error", code, message } }, status);
+const serverErrorReply: Reply = {
+  ...jsonReply({ error: { type: "api_error", message: "An unknown error occurred." } }, 500),
+  headers: { "content-type": "application/json", "stripe-should-retry": "false" },
+};
 const listReply = (data: readonly object[]): Reply => jsonReply({ object: "list", data, has_more: false });
 const objectOrNotFound = (content: object | null | undefined): Reply =>
   content ? jsonReply(content) : errorReply(404, "resource_missing", "There is no such object.");
@@ -59,7 +63,7 @@ export class StripeStandIn {
   readonly sessions = new Map<string, Session>();
   /** Callbacks are delivered only after this promise resolves. Tests replace it to delay them. */
   callbackDelay: Promise<unknown> = Promise.resolve();
-  /** The stored replies to refund requests, by idempotency key. The real Stripe may forget them after a day. */
+  /** The stored replies to refund requests, by idempotency key, even a 500. The real Stripe may forget them after a day. */
   readonly refundRepliesByKey = new Map<unknown, { readonly request: string; readonly reply: Reply }>();
   /**
    * Decides from a request's method and path whether to answer it with 429. Tests replace it to simulate a rate limit.
@@ -180,6 +184,7 @@ export class StripeStandIn {
 
   #createRefund(session: Session, amount: number): Reply {
     const { payment, currency, nextRefund: status } = session;
+    if (session.serverError === "before") return serverErrorReply;
     if (status === "refused") return errorReply(400, "charge_disputed", `${payment} is disputed.`);
     const left = netBalanceMinor([session]);
     if (!(amount > 0 && amount <= left))
@@ -192,7 +197,7 @@ export class StripeStandIn {
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";
     this.#sendEvent(session, "refund.created", refund);
-    return jsonReply(refund);
+    return session.serverError === "after" ? serverErrorReply : jsonReply(refund);
   }
 
   /** Moves all pending refunds of a payment to the final `status`, as the buyer's bank would, and notifies the shop. */

@@ -1,15 +1,15 @@
 /**
- * Follows the market's change feed to send mails, make refunds and expire payment pages. These therefore happen no
+ * Follows the market's change feed to send mails and expire payment pages. These therefore happen no
  * matter who made the change, even if the shop's server was down at the time. After a crash, the last changes are
  * handled again.
  */
-import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BazaarClient, type Change, ClientFailure } from "bazaar";
 import { startExchangeCheckout } from "./checkout.ts";
 import { formatMoney } from "./currency.ts";
+import { payoutChangeNote } from "./old-notes.ts";
 import { expireSessions } from "./open-sessions.ts";
-import { payOut, payoutChangeNote } from "./payouts.ts";
+import { positionFile } from "./position-file.ts";
 import { exchangePaymentNotes, loadDifference, loadOrders } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
@@ -20,16 +20,6 @@ const retryDelayMs = 2_000;
  */
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
-
-/** Refunds whatever the buyer has overpaid for an order. Logs an error if it cannot tell what is due. */
-async function reconcileOrderPayment(market: BazaarClient, number: number, event: string): Promise<void> {
-  const { outcome, reason } = await payOut(market, number, event);
-  // An unpaid or pending difference is ordinary. Like a shortfall it is listed for staff, but raises no alert.
-  if (outcome === "unknown" && reason !== "underpaid")
-    console.error(
-      `settle order ${number} by hand: it ${event}, but the shop cannot tell what is due (${reason})`,
-    );
-}
 
 /** Returns the text that asks the buyer to pay, or `undefined` if nothing is due or the amount is too small to charge. */
 async function buildPaymentRequestText(market: BazaarClient, number: number): Promise<string | undefined> {
@@ -47,13 +37,8 @@ async function buildPaymentRequestText(market: BazaarClient, number: number): Pr
   return undefined;
 }
 
-async function handleExchangePayment(
-  market: BazaarClient,
-  number: number,
-  hasFailed: boolean,
-): Promise<void> {
-  await reconcileOrderPayment(market, number, "has a further payment");
-  const request = hasFailed && (await buildPaymentRequestText(market, number));
+async function askToPayAgain(market: BazaarClient, number: number): Promise<void> {
+  const request = await buildPaymentRequestText(market, number);
   if (request) mail((await loadOrders(market, number))[0]?.customer, `your payment has failed; ${request}`);
 }
 
@@ -68,42 +53,16 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
       expireSessions(change.hold.id);
       break;
     case "order-placed": {
-      const { number, customer, hold, exchange, metadata } = change.order;
+      const { number, customer, hold, exchange } = change.order;
       if (hold !== undefined) expireSessions(hold);
-      // An order can inherit a note, also a forged one from its buyer's hold. The comparison replaces it.
-      if (exchange?.differenceMinor || metadata?.payout)
-        await reconcileOrderPayment(market, number, exchange ? "is an exchange" : "has a note");
       const request = exchange?.differenceMinor ? await buildPaymentRequestText(market, number) : undefined;
       mail(customer, request ?? `thank you for order ${number}`);
       break;
     }
-    case "order-cancelled":
-      await reconcileOrderPayment(market, change.order.number, "is cancelled");
-      break;
-    case "units-returned":
-      if (change.returned.exchangedFor === undefined)
-        await reconcileOrderPayment(market, change.returned.number, "has a return");
-      break;
-    case "order-refunded":
-      await reconcileOrderPayment(market, change.refund.number, "has a refund");
-      break;
-    case "refund-reversed":
-      await reconcileOrderPayment(market, change.reversal.number, "has a correction");
-      break;
-    case "change-carried":
-      // A restore has re-created this order, and the shop's server may never have seen it. So check with Stripe whether
-      // it was paid.
-      if (change.original.fulfillment === undefined)
-        await reconcileOrderPayment(market, change.original.number, "was restored");
-      break;
     case "order-changed": {
       const { number, metadata } = change.changed;
-      if (change.note !== payoutChangeNote && Object.keys(metadata).some((key) => key.startsWith("pi_")))
-        await handleExchangePayment(
-          market,
-          number,
-          Object.values(metadata).includes(exchangePaymentNotes.failed),
-        );
+      if (change.note !== payoutChangeNote && Object.values(metadata).includes(exchangePaymentNotes.failed))
+        await askToPayAgain(market, number);
       break;
     }
     default:
@@ -111,8 +70,8 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
 }
 
 export async function followChanges(market: BazaarClient): Promise<never> {
-  const file = settings.positionFile;
-  let after = await readFile(file, "utf8").catch(() => "0");
+  const position = positionFile(settings.positionFile);
+  let after = (await position.read()) ?? "0";
   // The ids of the changes on the current page that are already handled, so that a retry of the page skips them.
   // Otherwise every retry would repeat the same Stripe calls, and might hit Stripe's rate limit forever.
   const handled = new Set<string>();
@@ -123,8 +82,7 @@ export async function followChanges(market: BazaarClient): Promise<never> {
         if (!handled.has(change.id)) await handleChange(market, change);
         handled.add(change.id);
       }
-      await writeFile(`${file}.new`, next, { flush: true });
-      await rename(`${file}.new`, file);
+      await position.write(next);
       after = next;
       handled.clear();
     } catch (error) {

@@ -15,13 +15,12 @@ import {
   refundOutcome,
   reportRefund,
   sumRefundAmounts,
-  toProviderRefund,
 } from "./refunds.ts";
 import { settings } from "./settings.ts";
 import { stripe } from "./stripe.ts";
 
 /**
- * The result of settling a payment. `cancelled`: the payment bought an order that was later cancelled, and changes.ts
+ * The result of settling a payment. `cancelled`: the payment bought an order that was later cancelled, and payouts.ts
  * refunds it. `gone`: no order was placed, and nothing was charged.
  */
 export type PaymentOutcome =
@@ -62,7 +61,7 @@ export async function handleStripeCallback(
     case "refund.updated":
     case "refund.failed": {
       const made = await stripe.refunds.retrieve(event.data.object.id);
-      if (!toProviderRefund(made).acknowledged) reportRefund(made, made.id);
+      if (!made.metadata?.acknowledged) reportRefund(made, made.id);
       await comparePayment(market, made.payment_intent);
       break;
     }
@@ -81,7 +80,7 @@ async function comparePayment(market: BazaarClient, payment: Stripe.Refund["paym
   const { metadata } = await stripe.paymentIntents.retrieve(payment);
   const reference = metadata.differenceOf ?? payment;
   for (const order of (await market.orders({ reference })).orders)
-    if (hasOrHadReference(order, reference)) await payOut(market, order.number, "has changed at Stripe");
+    if (hasOrHadReference(order, reference)) await payOut(market, order.number);
 }
 
 /**
@@ -183,7 +182,7 @@ async function orderOrRefund(
 
 /**
  * In an exchange, the buyer may pay a price difference. This records the state of that payment in the original order's
- * metadata. If the payment turns out not to be owed, changes.ts refunds it.
+ * metadata. If the payment turns out not to be owed, it is refunded.
  */
 async function recordExchangePayment(
   market: BazaarClient,
@@ -192,14 +191,16 @@ async function recordExchangePayment(
 ): Promise<PaymentOutcome> {
   const { id } = payment;
   const state = paymentState(payment);
-  const outcome = state === "paid" ? "ordered" : state;
   const metadata = { [id]: exchangePaymentNotes[state] };
+  const notRecorded = `settle payment ${id} by hand, because it could not be recorded on the original order`;
   const first = await findOrderByPayment(market, reference);
-  if (first?.metadata?.[id] === metadata[id]) return outcome;
-  if (state !== "failed") expireSessions(reference);
-  const noted = first && (await market.changeOrder(first.number, { metadata }, `${state}-${id}`));
-  if (noted?.kind === "changed") return outcome;
-  throw new Error(
-    `settle payment ${id} by hand, because it could not be recorded on the original order: ${noted?.message ?? `no order has the reference ${reference}`}`,
-  );
+  if (first === undefined) throw new Error(`${notRecorded}: no order has the reference ${reference}`);
+  if (first.metadata?.[id] !== metadata[id]) {
+    if (state !== "failed") expireSessions(reference);
+    const noted = await market.changeOrder(first.number, { metadata }, `${state}-${id}`);
+    if (noted.kind === "refused") throw new Error(`${notRecorded}: ${noted.message}`);
+  }
+  // This also runs for a payment that is noted already, because the callback that noted it may have failed here.
+  await payOut(market, first.number);
+  return state === "paid" ? "ordered" : state;
 }

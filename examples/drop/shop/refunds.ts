@@ -1,8 +1,7 @@
 /**
- * Makes refunds at Stripe. If a refund is refused or fails, it is logged for a person to handle, and the shop carries
- * on.
+ * Logs refunds, and refunds the payments that bought no order. If such a refund is refused or fails, it is logged for a
+ * person to handle, and the shop carries on.
  */
-import type { ProviderRefund } from "bazaar";
 import type Stripe from "stripe";
 import { formatMoney } from "./currency.ts";
 import { isPermanentError, stripe } from "./stripe.ts";
@@ -22,25 +21,14 @@ export function refundOutcome({ status }: Stripe.Refund): RefundOutcome {
   return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
 }
 
-export const toProviderRefund = (made: Stripe.Refund): ProviderRefund => ({
-  id: made.id,
-  amountMinor: made.amount,
-  failed: refundOutcome(made) === "refund-failed",
-  acknowledged: made.metadata?.acknowledged !== undefined,
-});
-
-/** Whether a payment has an open or lost dispute. A refund could then pay the buyer a second time. */
-export async function isDisputed(payment: string): Promise<boolean> {
-  const { data } = await stripe.disputes.list({ payment_intent: payment });
-  return data.some(({ status }) => status !== "won" && status !== "warning_closed");
-}
-
 /** Logs a refund, and returns its outcome. Replace the logging with your own bookkeeping and alerting. */
 export function reportRefund(made: Stripe.Refund, cause: string): RefundOutcome {
   const outcome = refundOutcome(made);
   const what = `${cause} (${formatMoney(made.amount, made.currency)})`;
   if (outcome === "refund-failed")
-    console.error(`refund ${made.payment_intent} by hand: ${what}: ${made.failure_reason ?? made.status}`);
+    console.error(
+      `check ${made.payment_intent} by hand, because its refund failed: ${what}: ${made.failure_reason ?? made.status}`,
+    );
   else console.log(`${outcome} ${made.payment_intent}: ${what}`);
   return outcome;
 }

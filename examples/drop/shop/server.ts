@@ -11,8 +11,10 @@ import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
 import { startCheckout, startExchangeCheckout } from "./checkout.ts";
+import { removeAllOldNotes } from "./old-notes.ts";
 import { loadOpenSessions } from "./open-sessions.ts";
 import { handleStripeCallback, settleSession } from "./payments.ts";
+import { payOut, runPayouts } from "./payouts.ts";
 import { loadDifference } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
@@ -57,7 +59,7 @@ async function findCustomersOwnOrder(
 
 async function redirectToExchangePayment({ number }: Order): Promise<Reply> {
   const difference = await loadDifference(market, number);
-  if (!difference?.unpaidMinor) return [409, "There is nothing to pay."];
+  if (!difference?.unpaidMinor) return [409, "There is nothing to pay here."];
   if (difference.dueMinor === 0)
     return [409, "Your payment is on its way. We will write to you if it fails."];
   const location = await startExchangeCheckout(difference.first, difference.dueMinor);
@@ -143,4 +145,7 @@ createServer((request, response) => {
 }).listen(settings.port, "127.0.0.1", () => console.log(`ready: ${settings.shopUrl}`));
 
 loadOpenSessions();
-await followChanges(market);
+removeAllOldNotes(market, payOut).catch((error: unknown) =>
+  console.error(`the shop will try again to remove its old notes at its next start: ${error}`),
+);
+await Promise.all([followChanges(market), runPayouts(market)]);

@@ -19,6 +19,6 @@ export const settings = {
   stripeUrl: new URL(requireEnvVariable("STRIPE_URL")),
   stripeKey: requireEnvVariable("STRIPE_SECRET_KEY"),
   webhookSecret: requireEnvVariable("STRIPE_WEBHOOK_SECRET"),
-  /** The file that stores the shop's position in the market's change feed. The shop has no other persistent state. */
+  /** The file that stores the shop's position in the market's change feed. Its other files add a suffix to this name. */
   positionFile: requireEnvVariable("POSITION_FILE"),
 } as const;

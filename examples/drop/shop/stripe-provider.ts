@@ -1,0 +1,68 @@
+/** Connects Bazaar's payouts to Stripe. It needs no other file of the example, so you can copy it alone. */
+import type { BazaarClient, PaymentProvider, ProviderPayment, Purchase } from "bazaar";
+import type Stripe from "stripe";
+
+type Payment = ProviderPayment & { readonly intent?: Stripe.PaymentIntent };
+
+/** Returns an error by which Stripe refuses a request. Throws any other, because its outcome is unknown. */
+function refusal(error: Error & { readonly type?: string }): Error {
+  if (error.type === "StripeInvalidRequestError" || error.type === "StripeCardError") return error;
+  throw error;
+}
+
+export function stripeProvider(stripe: Stripe, market: BazaarClient) {
+  async function readPayment(id: string): Promise<Payment | undefined> {
+    if (!id.startsWith("pi_")) return undefined;
+    const intent = await stripe.paymentIntents.retrieve(id).catch(refusal);
+    if (intent instanceof Error) return undefined;
+    const refunds = [];
+    for await (const one of stripe.refunds.list({ payment_intent: id, limit: 100 })) {
+      const failed = one.status === "failed" || one.status === "canceled";
+      const acknowledged = one.metadata?.acknowledged !== undefined;
+      refunds.push({ id: one.id, amountMinor: one.amount, failed, acknowledged });
+    }
+    return { id, receivedMinor: intent.amount_received, refunds, intent };
+  }
+
+  /** The example shop notes the payments for exchanges as keys of the first order's metadata. */
+  async function readNotedPayments({ orders: [first], references }: Purchase): Promise<Payment[]> {
+    const found = first === undefined ? undefined : await market.orderByNumber(first);
+    if (found?.kind !== "found") return [];
+    const { metadata = {}, reference, originalReference } = found.order;
+    const noted = [];
+    for (const id of Object.keys(metadata).filter((key) => !references.includes(key))) {
+      const payment = await readPayment(id);
+      // Buyers can set metadata too, so Stripe must confirm that the payment is for this order.
+      const paidFor = payment?.intent?.metadata.differenceOf;
+      if (paidFor && (paidFor === reference || paidFor === originalReference)) noted.push(payment);
+    }
+    return noted;
+  }
+
+  return {
+    async payments(purchase: Purchase): Promise<Payment[] | undefined> {
+      const named = [];
+      for (const id of purchase.references) {
+        // A checkout that cost nothing has no payment, so its order names the session.
+        const isFree =
+          id.startsWith("cs_") && !purchase.payments?.find((one) => one.reference === id)?.amountMinor;
+        const payment = isFree ? { id, receivedMinor: 0, refunds: [] } : await readPayment(id);
+        if (payment === undefined) return undefined;
+        named.push(payment);
+      }
+      return [...named, ...(await readNotedPayments(purchase))];
+    },
+    async refund(payment_intent: string, amount: number, idempotencyKey: string) {
+      // After a chargeback, a refund would pay the buyer twice.
+      const { data: disputes } = await stripe.disputes.list({ payment_intent });
+      if (disputes.some(({ status }) => status !== "won" && status !== "warning_closed"))
+        return new Error("The payment is disputed.");
+      return await stripe.refunds
+        .create({ payment_intent, amount }, { idempotencyKey })
+        .catch((error) =>
+          error.type === "StripeIdempotencyError" ? ("key-in-use" as const) : refusal(error),
+        );
+    },
+    acknowledge: (id: string) => stripe.refunds.update(id, { metadata: { acknowledged: "yes" } }),
+  } satisfies PaymentProvider;
+}

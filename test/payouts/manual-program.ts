@@ -1,0 +1,61 @@
+/** Runs the payout program that a checkout's manual shows. Only its imports and Stripe's address are changed. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import type { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
+import { collectOutput, hasExited } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { present } from "../../src/lib/assert.ts";
+import { mockAddress } from "./stripe-shop.ts";
+
+export const thisCheckout = new URL("../../", import.meta.url);
+
+/** The first block of code in this language on the page about payouts. */
+export function codeInManual(checkout: URL, language: string): string | undefined {
+  const page = readFileSync(new URL("docs/payouts.md", checkout), "utf8");
+  return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)?.[1];
+}
+
+export function startManualProgram(
+  t: TestContext,
+  checkout: URL,
+  url: string,
+  key: string,
+  standIn: StripeStandIn,
+) {
+  const mock = JSON.stringify(mockAddress(standIn));
+  const source = present(codeInManual(checkout, "js"), "the program")
+    .replace("bazaar-client", `${checkout}src/client/index.ts`)
+    .replace('"stripe"', `"${import.meta.resolve("stripe")}"`)
+    .replace("STRIPE_SECRET_KEY)", `STRIPE_SECRET_KEY, ${mock})`);
+  assert.ok(source.includes(mock), "the program must call only the mock");
+  const cwd = mkdtempSync(join(tmpdir(), "bazaar-payouts-"));
+  writeFileSync(join(cwd, "pay.mjs"), source);
+  writeFileSync(join(cwd, "stripe-provider.ts"), codeInManual(checkout, "ts") ?? "");
+  const env = { BAZAAR_URL: url, BAZAAR_KEY: key, STRIPE_SECRET_KEY: standIn.secretKey };
+  const child = spawn(process.execPath, ["pay.mjs"], { cwd, env });
+  const [output, closed, file] = [collectOutput(child), once(child, "close"), join(cwd, "position")];
+  t.after(async () => {
+    child.kill("SIGKILL");
+    await closed;
+    rmSync(cwd, { recursive: true });
+  });
+  const until = (what: string, isReached: () => boolean): Promise<unknown> =>
+    eventually(
+      what,
+      () => {
+        assert.ok(!hasExited(child), output.stderr);
+        return isReached();
+      },
+      60_000,
+    );
+  return {
+    prints: (pattern: RegExp) => until(`${pattern}`, () => pattern.test(output.stdout)),
+    reaches: (position: number) =>
+      until(`position ${position}`, () => existsSync(file) && Number(readFileSync(file, "utf8")) >= position),
+  };
+}

@@ -1,0 +1,77 @@
+/** A market in this process and a mock of Stripe, with the acts of staff that payout programs must follow. */
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import Stripe from "stripe";
+import { parseSessionForm, type Session } from "../../examples/drop/demo/stand-in-session.ts";
+import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
+import { stripeProvider } from "../../examples/drop/shop/stripe-provider.ts";
+import { BazaarClient, type Order, type Refused } from "../../src/client/index.ts";
+import type { WorldOptions } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { shopFor } from "../../src/processes/frontend/testing/shop.test-support.ts";
+
+/** The options that make the `stripe` package call the mock. */
+export const mockAddress = ({ url }: StripeStandIn) =>
+  ({ protocol: "http", host: "127.0.0.1", port: new URL(url).port }) as const;
+
+/** Asserts that a write succeeds, and returns its order's number. */
+export async function done(write: Promise<{ readonly order: Order } | Refused>): Promise<number> {
+  const result = await write;
+  assert.ok(!("reason" in result), JSON.stringify(result));
+  return result.order.number;
+}
+
+export async function openStripeShop(t: TestContext, options: WorldOptions = {}) {
+  const { world, upgrade } = await shopFor(t, options);
+  const market = new BazaarClient({ url: world.url, ...(options.token && { token: options.token }) });
+  const standIn = await StripeStandIn.start(world.url);
+  // Nothing here receives callbacks, so the mock never sends one.
+  standIn.callbackDelay = new Promise(() => {});
+  t.after(() => {
+    standIn.close();
+    return market.close();
+  });
+  let count = 0;
+
+  async function newLine(priceMinor: number, quantity = 1) {
+    const name = `Item ${++count}`;
+    await market.addItem({ name, priceMinor, quantity });
+    return { name, quantity };
+  }
+
+  return {
+    url: world.url,
+    upgrade,
+    market,
+    standIn,
+    provider: stripeProvider(
+      new Stripe(standIn.secretKey, { ...mockAddress(standIn), telemetry: false }),
+      market,
+    ),
+    /** A buyer pays at Stripe. */
+    charge(amountMinor: number, paymentMetadata = {}): Session {
+      const form = new URLSearchParams({
+        expires_at: `${Date.now() / 1_000 + 3_600}`,
+        "line_items[0][price_data][currency]": "usd",
+        success_url: "/",
+        cancel_url: "/",
+      });
+      const blank = parseSessionForm(form, `cs_${++count}`, `pi_${count}`);
+      const session: Session = { ...blank, subtotal: amountMinor, paymentMetadata, state: "paid" };
+      standIn.sessions.set(session.id, session);
+      return session;
+    },
+    order: async (priceMinor: number, more = {}, quantity = 1): Promise<number> =>
+      done(market.order({ ...(await newLine(priceMinor, quantity)), ...more })),
+    exchange: async (number: number, priceMinor: number, more = {}): Promise<number> =>
+      done(
+        market.exchange(number, {
+          return: [{ line: 0, quantity: 1 }],
+          lines: [await newLine(priceMinor)],
+          ...more,
+        }),
+      ),
+    refund: (number: number, refundMinor: number): Promise<number> =>
+      done(market.refundOrder(number, { refundMinor })),
+  };
+}
+export type StripeShop = Awaited<ReturnType<typeof openStripeShop>>;
