@@ -5,7 +5,6 @@ export type * from "./options.ts";
 export type * from "./order-types.ts";
 export type { PaymentProvider, Payout, ProviderPayment, ProviderRefund } from "./pay-out.ts";
 export { isRefused, type RefusalReason, type RefusedFor } from "./refusals.ts";
-export type { RunPayoutsOptions } from "./run-payouts.ts";
 export type * from "./sale-types.ts";
 export { type BuyerTokenOptions, signBuyerToken } from "./sign-buyer-token.ts";
 export type * from "./types.ts";

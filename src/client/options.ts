@@ -1,6 +1,7 @@
 /** The options of the client. */
 import type { Random } from "../lib/random.ts";
 import type { ClockNs } from "./clock.ts";
+import type { Payout } from "./pay-out.ts";
 
 /**
  * The consistency of reads.
@@ -53,4 +54,22 @@ export interface ClientOptions extends ConnectionOptions {
    * log. Default: none.
    */
   readonly requestId?: () => string | undefined;
+}
+
+export interface RunPayoutsOptions {
+  /** Stores the program's place in the change feed. `read` returns `undefined` or "" before the first `write`. */
+  readonly position: {
+    read(): string | undefined | Promise<string | undefined>;
+    write(position: string): unknown;
+  };
+  /** The log position after which the program begins, at its first run and after a restore. The default is 0. */
+  readonly start?: number;
+  /** The pause before unfinished payouts are tried again. The default is a minute. */
+  readonly retryMs?: number;
+  /** Ends the call after the current purchase. The call then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called and awaited after each comparison, also if nothing was due. If it throws, the purchase is tried again. */
+  readonly onPayout?: (order: number, payout: Payout) => unknown;
+  /** Called for each error that the program survives, with the order if it concerns one. The default logs it. */
+  readonly onError?: (error: unknown, order?: number) => void;
 }

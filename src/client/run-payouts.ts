@@ -5,30 +5,13 @@
  * the stored position stays before its change, so that a restart finds it too.
  */
 import { ClientFailure } from "./failure.ts";
-import type { PurchaseFilter, PurchaseResult, PurchasesPage } from "./order-types.ts";
+import type { RunPayoutsOptions } from "./options.ts";
+import type { Purchase, PurchaseFilter, PurchaseResult, PurchasesPage } from "./order-types.ts";
 import type { Payout } from "./pay-out.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
 import { changeWaitSeconds, eachRow, pageMax } from "./results.ts";
 import type { Change, OrdersPage } from "./types.ts";
-
-export interface RunPayoutsOptions {
-  /** Stores the program's place in the change feed. `read` returns `undefined` or "" before the first `write`. */
-  readonly position: {
-    read(): string | undefined | Promise<string | undefined>;
-    write(position: string): unknown;
-  };
-  /** The log position after which the program begins, at its first run and after a restore. The default is 0. */
-  readonly start?: number;
-  /** The pause before unfinished payouts are tried again. The default is a minute. */
-  readonly retryMs?: number;
-  /** Ends the call after the current purchase. The call then throws the signal's reason. */
-  readonly signal?: AbortSignal | undefined;
-  /** Called and awaited after each comparison, also if nothing was due. If it throws, the purchase is tried again. */
-  readonly onPayout?: (order: number, payout: Payout) => unknown;
-  /** Called for each error that the program survives, with the order if it concerns one. The default logs it. */
-  readonly onError?: (error: unknown, order?: number) => void;
-}
 
 /** The calls of the client that the loop needs. */
 interface Market {
@@ -64,7 +47,9 @@ async function* unfinishedTransfers(market: Market): AsyncGenerator<readonly num
   const [newest] = (await market.orders({ limit: 1 })).orders;
   const found = newest && (await market.purchase(newest.number));
   if (found?.kind !== "found" || found.purchase.version === undefined) return;
-  const listed = eachRow("purchases", (before) => market.purchasesInNeed(before ? { before } : {}));
+  const listed = eachRow<"purchases", Purchase>("purchases", (before) =>
+    market.purchasesInNeed(before ? { before } : {}),
+  );
   // No program can finish a transfer whose references were erased.
   for await (const { orders, payout, unreferencedOrders } of listed)
     if (payout?.reason === "transferring" && unreferencedOrders.length === 0) yield orders;

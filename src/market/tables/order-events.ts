@@ -89,7 +89,7 @@ const allocatedRefund = record("an allocated refund", {
 export const paymentWays = ["provider", "elsewhere", "unpaid"] as const;
 export type PaymentWay = (typeof paymentWays)[number];
 
-/** docs/payouts.md explains the outcomes and their reasons. */
+/** docs/reference/payouts.md explains the outcomes and their reasons. */
 export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
 export const payoutReasons = [
   "exceeds-payments",
