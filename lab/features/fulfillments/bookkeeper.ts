@@ -12,6 +12,7 @@ import { assertMatchesModel } from "./model-assertion.ts";
 interface Statement {
   readonly paid: string;
   readonly reference?: string;
+  readonly amountMinor?: number;
 }
 
 interface Purchase {
@@ -28,7 +29,7 @@ type Send = (request: Request, key?: string) => Promise<Reply>;
 const statements: readonly Statement[] = [
   { paid: "elsewhere" },
   { paid: "provider", reference: "card-1" },
-  { paid: "provider", reference: "card-2" },
+  { paid: "provider", reference: "card-2", amountMinor: 100 },
 ];
 
 export class Bookkeeper {
@@ -47,8 +48,12 @@ export class Bookkeeper {
     const { schedule } = this.#clients;
     if (schedule.chance(0.3)) return await this.#raceOutcomes(number);
     const statement = schedule.pick(statements);
-    assertMatchesModel("the status of a stated payment", await this.#post(number, "payment", statement), 200);
-    this.#stated.set(number, statement);
+    const status = await this.#post(number, "payment", statement);
+    if (status === 422 && (await this.#exceedsCharge(number, statement))) return;
+    assertMatchesModel("the status of a stated payment", status, 200);
+    // A statement without an amount keeps the earlier one.
+    const amountMinor = this.#stated.get(number)?.amountMinor;
+    this.#stated.set(number, { ...(amountMinor !== undefined && { amountMinor }), ...statement });
   }
 
   /** Reads the revisions of a purchase's orders, which the bookkeeper's work can raise. */
@@ -85,6 +90,12 @@ export class Bookkeeper {
       [outcome, current, transferKey],
       isSettled ? ["settled", true, undefined] : ["failed", true, failure.transferKey],
     );
+  }
+
+  async #exceedsCharge(number: number, { amountMinor }: Statement): Promise<boolean> {
+    const { body } = await this.#send({ method: "GET", url: `/orders/${number}` });
+    const { totalMinor, grandTotalMinor = totalMinor, exchange } = JSON.parse(body).data;
+    return amountMinor !== undefined && amountMinor > (exchange?.differenceMinor ?? grandTotalMinor);
   }
 
   async #readChecked(number: number): Promise<Purchase> {

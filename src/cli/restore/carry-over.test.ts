@@ -13,7 +13,7 @@ import { orderNumber, position } from "../../lib/units.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { paidElsewhereTotal, refundedTotal, refundSteps } from "../../market/money/order-amounts.ts";
-import { currentDigest, referenceDigest } from "../../market/money/order-payment.ts";
+import { currentDigest, referenceDigest, statedAmount } from "../../market/money/order-payment.ts";
 import { withBreakdowns } from "../../market/money/refund-breakdown.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/restore/irreversible.ts";
 import { readChangesAfter } from "../../storage/archive/restore/newest-state.ts";
@@ -598,6 +598,18 @@ longTest(
 const settle = (order: number, purchase = [order]) => command("settle-by-hand", { order, purchase });
 const setPayment = (order: number, reference: string) =>
   command("set-payment", { order, paid: "provider", reference, purchase: [], sharers: [] });
+
+longTest("restores keep a payment's amount, also of an erased order and from before its rules", async (t) => {
+  const [shop, moment] = await createShopWithOrders(t, 13);
+  const pay = (order: number, amountMinor: number) => ({ ...setPayment(order, `pi_${order}`), amountMinor });
+  await shop.run({ kind: "adopt-rules", version: latestRules });
+  await shop.run(pay(0, 800), setPayment(0, "pi_right"), pay(1, 800), pay(1, 900), setPayment(2, "pi_2"));
+  await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(1)], changes: [] });
+  await shop.restore(moment);
+  const restored = await shop.restore(moment);
+  const states = await Promise.all([0, 1, 2].map((number) => readOrderState(restored, number)));
+  assert.deepEqual(states.map(statedAmount), [800, 900, undefined]);
+});
 
 longTest("undoing refunds keeps corrected payments and settlements by hand", async (t) => {
   const [shop, moment] = await createShopWithOrders(t);

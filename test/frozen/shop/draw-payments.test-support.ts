@@ -29,18 +29,22 @@ export const drawRevision = (shop: HistoryWriter, order: OrderNumber) =>
 /** There are few ids, so that some purchases share a payment. */
 const drawPaymentId = (shop: HistoryWriter): string => `pi-${shop.rules}-${shop.integer(1, 30)}`;
 
+/** The largest amount exceeds every charge. */
+const drawAmount = (shop: HistoryWriter) =>
+  shop.rules >= 14 && shop.oneIn(2) && { amountMinor: shop.pick([0, 50, 700, 10_000_000]) };
+
 const setPayment: Step = (shop, order) =>
   shop.send({
     kind: "set-payment",
     ...namePurchase(shop, order),
     ...drawRevision(shop, order),
     ...shop.pick([
-      { paid: "provider", reference: drawPaymentId(shop) },
+      { paid: "provider", reference: drawPaymentId(shop), ...drawAmount(shop) },
       { paid: "provider", reference: drawPaymentId(shop), by: { note: "mistyped" } },
       { paid: "provider", reference: drawPaymentId(shop), droppedSharer: orderNumber(90_000) },
       { paid: "provider", digest: referenceDigest(drawPaymentId(shop)) },
       { paid: "provider" },
-      { paid: "elsewhere" },
+      { paid: "elsewhere", ...drawAmount(shop) },
       { paid: "unpaid" },
     ]),
     sharers: shop.oneIn(5) ? [shop.pick(shop.orders)] : [],

@@ -16,6 +16,8 @@ const payments = [
   { paid: "provider" },
   { paid: "elsewhere" },
   { paid: "unpaid" },
+  { paid: "elsewhere", amountMinor: 5 },
+  { paid: "provider", reference: "pi-1", amountMinor: 400 },
 ] as const;
 
 const outcomes = [
