@@ -27,6 +27,7 @@ function toReportedOrder(order: Order): ReportedOrder {
     refundPaidElsewhere,
     warnings,
     misallocated: _misallocated,
+    balance: _balance,
     returnableMinor,
     metadata,
     exchange,
