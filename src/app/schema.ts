@@ -53,9 +53,8 @@ export type Reply =
   | Replayed<Decision>
   | OneOf<typeof plainReplies>
   | ValueOf<typeof sessionOpened>;
-export type JournalChange =
-  | OneOf<(FeatureCommandKind | PolicyWithChanges | FeatureTick)["changes"]>
-  | ValueOf<typeof actorRecorded>;
+export type JournalChangeKind = (FeatureCommandKind | PolicyWithChanges | FeatureTick)["changes"][number];
+export type JournalChange = OneOf<readonly JournalChangeKind[]> | ValueOf<typeof actorRecorded>;
 export type FeatureQuery = OneOf<ListedFeature["queries"]>;
 
 /** Creates the state that a market has before its first command. */

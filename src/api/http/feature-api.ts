@@ -48,9 +48,11 @@ export interface FeatureApi<Part = never, Started = unknown> extends Partial<Vie
 
 /**
  * Declares a feature's API. The compiler checks that the routes accept the state that `start` returns, and the result's
- * type omits that state.
+ * type omits that state. It keeps the types of `changes`, against which the feed is checked.
  */
-export const featureApi = <Part = unknown>(api: FeatureApi<Part, Part>): FeatureApi => api;
+export const featureApi = <Part = unknown, Changes = Record<never, never>>(
+  api: FeatureApi<Part, Part> & { readonly changes?: Changes },
+): Omit<FeatureApi, "changes"> & { readonly changes?: Changes } => api;
 
 /** Collects all kinds of errors that the service can return, keyed by their `reason`. */
 export function collectErrorKinds(apis: readonly FeatureApi[]): ReadonlyMap<string, ErrorKind> {

@@ -210,42 +210,51 @@ function describeOperation(route: Route<never>, path: string, errors: Fields): F
   };
 }
 
-function changeSchema(apis: readonly FeatureApi[]): Reader {
-  const stock = array(
-    namedSchema(
-      "StockMovement",
-      reply(
-        {
-          id: describe("The item's id.", integer),
-          quantity: describe("The change in available units.", integer),
-        },
-        {
-          held: describe("The change in held units.", integer),
-          committed: describe("The change in sold, unshipped units.", integer),
-          displaced: describe(
-            "A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf.",
-            integer,
-          ),
-          location: describe("Absent: `default`.", string),
-          aside: describe("The change of the units at a location that does not sell.", integer),
-        },
-      ),
-    ),
-  );
-  const by = namedSchema(
-    "Actor",
+export const stockMovementsReply = array(
+  namedSchema(
+    "StockMovement",
     reply(
-      { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand.", string) },
-      { keyId: integer, buyer: string },
+      {
+        id: describe("The item's id.", integer),
+        quantity: describe("The change in available units.", integer),
+      },
+      {
+        held: describe("The change in held units.", integer),
+        committed: describe("The change in sold, unshipped units.", integer),
+        displaced: describe(
+          "A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf.",
+          integer,
+        ),
+        location: describe("Absent: `default`.", string),
+        aside: describe("The change of the units at a location that does not sell.", integer),
+      },
     ),
-  );
+  ),
+);
+
+export const actorReply = namedSchema(
+  "Actor",
+  reply(
+    { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand.", string) },
+    { keyId: integer, buyer: string },
+  ),
+);
+
+function changeSchema(apis: readonly FeatureApi[]): Reader {
   const kinds = apis.flatMap(({ changes = {} }) => Object.entries<Entries>(changes));
   const members = kinds.map(([kind, details]) =>
     namedSchema(
       toPascalCase(kind),
       reply(
-        { id: string, position: integer, at: timestamp, kind: stringEnum(kind), stock, ...details },
-        { by, note: string },
+        {
+          id: string,
+          position: integer,
+          at: timestamp,
+          kind: stringEnum(kind),
+          stock: stockMovementsReply,
+          ...details,
+        },
+        { by: actorReply, note: string },
       ),
     ),
   );

@@ -5,7 +5,6 @@
 import { schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import type { MetricFamily } from "../../lib/metric.ts";
-import type { FeatureApi } from "../http/feature-api.ts";
 import type { Views } from "../http/writes/change-context.ts";
 import { api as access } from "./access/api.ts";
 import { api as changes } from "./changes/api.ts";
@@ -32,7 +31,7 @@ import { api as waitingRoom } from "./waiting-room/api.ts";
 import { api as saleWarnings } from "./waiting-room/warnings-api.ts";
 import { api as webhooks } from "./webhooks/api.ts";
 
-export const featureApis: readonly FeatureApi[] = [
+export const featureApis = [
   items,
   itemDefaults,
   orders,
@@ -57,7 +56,7 @@ export const featureApis: readonly FeatureApi[] = [
   payments,
   live,
   reports,
-];
+] as const;
 
 export const replyRenderers: Views = {
   replies: Object.assign({}, ...featureApis.map(({ replies }) => replies)),

@@ -5,16 +5,16 @@ import { change } from "../../market/changes/change.ts";
 import { asTransient, refusal, reply } from "../../market/state/reply.ts";
 import { type AccessRow, accessRow, keyRow, publicKeyFields } from "./tables.ts";
 
-/** Formats an API key as JSON for an HTTP response. */
-export function renderKey(
+/** Builds an API key as the API shows it. */
+export function keyForApi(
   { id, name, scopes, status, at }: RecordOf<typeof publicKeyFields>,
   secret?: string,
-): string {
-  return JSON.stringify({ id, name, scopes, status, secret, addedAt: new Date(at).toISOString() });
+) {
+  return { id, name, scopes, status, secret, addedAt: new Date(at).toISOString() };
 }
 
-export function renderAccess({ id: _, changed: __, runs: ___, ...shown }: AccessRow): string {
-  return JSON.stringify(shown);
+export function accessForApi({ id: _, changed: __, runs: ___, ...shown }: AccessRow) {
+  return shown;
 }
 
 const keyReply = <const Kind extends string>(kind: Kind, code: number) =>
@@ -44,7 +44,7 @@ const keyChange = <const Kind extends string>(kind: Kind, code: number) =>
     fields: { key: record("a key", publicKeyFields) },
     personal: undefined,
     movements: () => [],
-    show: ({ key }) => ({ number: key.id, details: `"key":${renderKey(key)}` }),
+    show: ({ key }) => ({ number: key.id, details: { key: keyForApi(key) } }),
   });
 
 export const keyAdded = keyChange("key-added", 12);
@@ -56,7 +56,7 @@ export const accessChanged = change({
   fields: { access: accessRow },
   personal: undefined,
   movements: () => [],
-  show: ({ access }) => ({ number: 0, details: `"access":${renderAccess(access)}` }),
+  show: ({ access }) => ({ number: 0, details: { access: accessForApi(access) } }),
 });
 
 export const unauthorized = asTransient(refusal("unauthorized", 46, {}));

@@ -35,7 +35,7 @@ export const refundDue = keyedByHold(
     movements: () => [],
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
-      return { number, details: `${details},"cause":${JSON.stringify(shown.hold.marks?.refundCause)}` };
+      return { number, details: { ...details, cause: shown.hold.marks?.refundCause ?? "" } };
     },
   }),
 );
@@ -68,8 +68,7 @@ export const paymentRefused = keyedByHold(
     show(shown, renderer) {
       const { number, details } = renderHoldChange(shown, renderer);
       const { payment: reference = "", marks } = shown.hold;
-      const facts = JSON.stringify({ reference, cause: marks?.refused?.at(-1)?.cause ?? "" });
-      return { number, details: `${details},${facts.slice(1, -1)}` };
+      return { number, details: { ...details, reference, cause: marks?.refused?.at(-1)?.cause ?? "" } };
     },
   }),
 );

@@ -4,7 +4,8 @@ import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { type AnyChange, type ChangeKind, change, type RenderedChange } from "../../market/changes/change.ts";
+import { type AnyChange, type ChangeKind, change } from "../../market/changes/change.ts";
+import { basketForApi } from "../../market/changes/order-for-api.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
@@ -15,29 +16,41 @@ import { metadataForApi } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, holdVersion } from "./tables.ts";
 
-/** Formats a hold as JSON for an HTTP response. */
-export function renderHold(hold: HoldRow, renderer: Renderer): string {
+/** Builds a hold as the API shows it. Serialize it with `toJson`. */
+export function holdForApi(hold: HoldRow, renderer: Renderer) {
   const { end, marks } = hold;
-  const flags = marks && {
-    offer: marks.isOffer,
-    settled: marks.isSettled,
-    refundDue: marks.refundCause !== undefined || undefined,
-    metadata: metadataForApi(marks.metadata),
+  // Spreading these fields would be slower.
+  const { lines, name, quantity, price, total, totalMinor, currency, reference, customer, at } = basketForApi(
+    hold,
+    renderer,
+  );
+  return {
+    id: formatHash(hold.hold),
+    status: end?.how ?? ("active" as const),
+    version: holdVersion(hold),
+    lines,
+    name,
+    quantity,
+    price,
+    total,
+    totalMinor,
+    currency,
+    reference,
+    customer,
+    at,
+    expiresAt: new Date(heldUntil(hold)).toISOString(),
+    endedAt: end && new Date(end.at).toISOString(),
+    order: end?.order,
+    offer: marks?.isOffer,
+    settled: marks?.isSettled,
+    refundDue: marks?.refundCause !== undefined || undefined,
+    metadata: metadataForApi(marks?.metadata),
   };
-  const shown = flags === undefined ? "" : JSON.stringify(flags).slice(1, -1);
-  const marked = shown === "" ? "" : `,${shown}`;
-  const order = end?.order === undefined ? "" : `,"order":${end.order}`;
-  const ended = end === undefined ? "" : `,"endedAt":"${new Date(end.at).toISOString()}"${order}`;
-  const expires = new Date(heldUntil(hold)).toISOString();
-  return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}","version":${holdVersion(hold)},${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}${marked}}`;
 }
 
-export const renderHoldChange = (
-  { hold }: { readonly hold: HoldRow },
-  renderer: Renderer,
-): RenderedChange => ({
+export const renderHoldChange = ({ hold }: { readonly hold: HoldRow }, renderer: Renderer) => ({
   number: hold.position,
-  details: `"hold":${renderHold(hold, renderer)}`,
+  details: { hold: holdForApi(hold, renderer) },
 });
 
 /**
@@ -53,8 +66,7 @@ export const defineHoldChange = <const Kind extends string>(kind: Kind, code: nu
     personal: "hold",
     movements: ({ hold }) => (sign === 0 ? [] : lineMovements(hold.lines, -sign, sign)),
     show: renderHoldChange,
-    orderFields: ({ hold }) =>
-      hold.end?.how === "confirmed" ? `"hold":"${formatHash(hold.hold)}"` : undefined,
+    confirmedHold: ({ hold }) => (hold.end?.how === "confirmed" ? formatHash(hold.hold) : undefined),
   });
 
 /** A hold's lines or metadata were changed. `before` lists its previous lines. */
@@ -86,7 +98,9 @@ export const holdExtended = defineHoldChange("hold-extended", 5, 0);
  * Indexes a kind of change by hold id, so that a hold and its payments can be found in the journal after the hold has
  * left memory.
  */
-export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKind<T>): ChangeKind<T> => ({
+export const keyedByHold = <T extends { readonly hold: HoldRow }, Details>(
+  kind: ChangeKind<T, Details>,
+): ChangeKind<T, Details> => ({
   ...kind,
   key: ({ hold }) => hold.hold,
 });

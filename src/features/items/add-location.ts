@@ -15,7 +15,7 @@ import {
 import { outOfRange } from "../../market/stock/stock-refusals.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 
-export const renderLocation = ({ name, sells }: Location): string => JSON.stringify({ name, sells });
+export const locationForApi = ({ name, sells }: Location) => ({ name, sells });
 
 export const locationAdded = change({
   kind: "location-added",
@@ -23,7 +23,7 @@ export const locationAdded = change({
   fields: { location: locationRow },
   personal: undefined,
   movements: () => [],
-  show: ({ location }) => ({ number: location.id, details: `"location":${renderLocation(location)}` }),
+  show: ({ location }) => ({ number: location.id, details: { location: locationForApi(location) } }),
 });
 
 export const locationRefusals = [

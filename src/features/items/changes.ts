@@ -1,9 +1,9 @@
 /** The replies, refusals and change-feed records of the item commands. */
 
 import { constant, optional, signed, varint } from "../../lib/codec.ts";
-import type { RenderedChange } from "../../market/changes/change.ts";
 import { change } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
+import { itemForApi } from "../../market/changes/shown-item.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
 import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import { itemRefusalFields, unknownLocation } from "../../market/stock/stock-refusals.ts";
@@ -13,9 +13,9 @@ import { existingItemId, itemName, text } from "../../market/values/field-codecs
 import { linkRefusals } from "./link-refusals.ts";
 import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
 
-const renderItemChange = ({ item }: { readonly item: ItemRow }, renderer: Renderer): RenderedChange => ({
+const renderItemChange = ({ item }: { readonly item: ItemRow }, renderer: Renderer) => ({
   number: item.id,
-  details: `"item":${renderer.item(item)}`,
+  details: { item: itemForApi(item, renderer) },
 });
 
 export const itemAdded = change({
@@ -49,8 +49,7 @@ export const itemChanged = change({
   show(changed, renderer) {
     const { number, details } = renderItemChange(changed, renderer);
     const { isCount, formerPriceMinor } = changed;
-    const former = formerPriceMinor === undefined ? "" : `,"formerPriceMinor":${formerPriceMinor}`;
-    return { number, details: `${details}${isCount ? ',"counted":true' : ""}${former}` };
+    return { number, details: { ...details, counted: isCount, formerPriceMinor } };
   },
 });
 

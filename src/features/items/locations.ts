@@ -79,8 +79,11 @@ const transferRow = record("a transfer", {
   ),
 });
 
-export const renderTransfer = ({ from, to, lines }: CodecValue<typeof transferRow>): string =>
-  JSON.stringify({ from: from.name, to: to.name, lines });
+export const transferForApi = ({ from, to, lines }: CodecValue<typeof transferRow>) => ({
+  from: from.name,
+  to: to.name,
+  lines,
+});
 
 const unitsTransferred = change({
   kind: "units-transferred",
@@ -89,7 +92,7 @@ const unitsTransferred = change({
   personal: undefined,
   movements: ({ transfer: { from, to, lines } }) =>
     lines.flatMap(({ id, quantity }) => [movementAt(id, from, -quantity), movementAt(id, to, quantity)]),
-  show: ({ transfer }) => ({ number: 0, details: `"transfer":${renderTransfer(transfer)}` }),
+  show: ({ transfer }) => ({ number: 0, details: { transfer: transferForApi(transfer) } }),
 });
 
 /** Moves free units from one location to another, for all lines or for none. */

@@ -7,7 +7,7 @@
 import type { CodecValue } from "../../lib/codec.ts";
 import { optional, record, varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
-import { termsForApi } from "../../market/changes/renderer.ts";
+import { termsForApi } from "../../market/changes/shown-item.ts";
 import { affectsAllItems, command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
@@ -39,8 +39,12 @@ export const productRow = record("a product", {
 });
 type ProductRow = CodecValue<typeof productRow>;
 
-export const renderProduct = ({ name, variants, terms, formerName }: ProductRow): string =>
-  JSON.stringify({ name, formerName, variants, ...termsForApi(terms) });
+export const productForApi = ({ name, variants, terms, formerName }: ProductRow) => ({
+  name,
+  formerName,
+  variants,
+  ...termsForApi(terms),
+});
 
 function findProduct(market: Market, given: string): ProductRow | undefined {
   const variants = variantsOf(market, given);
@@ -54,7 +58,7 @@ export const productChanged = change({
   fields: { product: productRow },
   personal: undefined,
   movements: () => [],
-  show: ({ product }) => ({ number: 0, details: `"product":${renderProduct(product)}` }),
+  show: ({ product }) => ({ number: 0, details: { product: productForApi(product) } }),
 });
 
 export const unknownProduct = refusal(

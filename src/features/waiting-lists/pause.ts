@@ -26,8 +26,7 @@ export const areOffersPaused = (market: Market): boolean => rowsOf(market, pause
 
 const pauseFields = { isPaused: flag(1) };
 
-export const renderOffers = ({ isPaused }: { readonly isPaused: boolean }): string =>
-  `{"paused":${isPaused}}`;
+export const offersForApi = ({ isPaused }: { readonly isPaused: boolean }) => ({ paused: isPaused });
 
 const offersChanged = change({
   kind: "offers-changed",
@@ -35,7 +34,7 @@ const offersChanged = change({
   fields: pauseFields,
   personal: undefined,
   movements: () => [],
-  show: (offers) => ({ number: 0, details: `"offers":${renderOffers(offers)}` }),
+  show: (offers) => ({ number: 0, details: { offers: offersForApi(offers) } }),
 });
 
 const offersReply = reply({

@@ -7,16 +7,11 @@ import { itemRefusalFields } from "../../market/stock/stock-refusals.ts";
 import { defineHoldChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 
-/** Formats a waiting-list entry as JSON for an HTTP response. `place` is its place in line, counted from 1. */
-export function renderEntry(
-  entry: EntryRow,
-  status: "waiting" | "left",
-  place?: number,
-  expiresIn?: number,
-): string {
+/** Builds a waiting-list entry as the API shows it. `place` is its place in line, counted from 1. */
+export function entryForApi(entry: EntryRow, status: "waiting" | "left", place?: number, expiresIn?: number) {
   const { hold, name, quantity, customer, reference, at } = entry;
   const createdAt = new Date(at).toISOString();
-  return JSON.stringify({
+  return {
     id: formatHash(hold),
     status,
     name,
@@ -26,7 +21,7 @@ export function renderEntry(
     createdAt,
     place,
     expiresIn,
-  });
+  };
 }
 
 /** The reply to joining or leaving a waiting list. `place` is absent if the entry has left the list. */
@@ -47,7 +42,7 @@ const defineEntryChange = <const Kind extends string>(kind: Kind, code: number, 
     fields: { entry: entryRow },
     personal: "entry",
     movements: () => [],
-    show: ({ entry }) => ({ number: entry.position, details: `"entry":${renderEntry(entry, status)}` }),
+    show: ({ entry }) => ({ number: entry.position, details: { entry: entryForApi(entry, status) } }),
   });
 
 export const waitingListJoined = defineEntryChange("waiting-list-joined", 110, "waiting");

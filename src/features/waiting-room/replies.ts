@@ -12,14 +12,10 @@ export const saleStatusAt = (
 ): "scheduled" | "open" | "paused" | "ended" =>
   state !== "running" ? state : time < opensAt ? "scheduled" : "open";
 
-/** Formats a sale as JSON for an HTTP response. */
-export function renderSale(
-  sale: PublicSale,
-  time: number,
-  more: Readonly<Record<string, unknown>> = {},
-): string {
+/** Builds a sale as the API shows it. */
+export function saleForApi(sale: PublicSale, time: number, more: Readonly<Record<string, unknown>> = {}) {
   const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers, issued } = sale;
-  return JSON.stringify({
+  return {
     ...{ name, status: saleStatusAt(sale, time), items: items.map((item) => item.name), products },
     ...{
       opensAt: new Date(opensAt).toISOString(),
@@ -32,7 +28,7 @@ export function renderSale(
       issued,
       ...more,
     },
-  });
+  };
 }
 
 /**
@@ -55,7 +51,7 @@ export const saleChanged = change({
   fields: saleWithTimeFields,
   personal: undefined,
   movements: () => [],
-  show: ({ sale, time }) => ({ number: sale.id, details: `"sale":${renderSale(sale, time)}` }),
+  show: ({ sale, time }) => ({ number: sale.id, details: { sale: saleForApi(sale, time) } }),
 });
 
 const saleNameFields = { sale: publicSaleFields.name };

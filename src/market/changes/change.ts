@@ -27,24 +27,21 @@ export interface PersonalRow {
   readonly reference?: string;
 }
 
-export interface RenderedChange {
+export interface RenderedChange<Details = object> {
   /** Distinguishes the change from others of its kind at the same position. */
   readonly number: number;
-  /** The change's own JSON properties, without the enclosing braces. */
-  readonly details?: string;
+  /** The change's own fields in the feed. */
+  readonly details?: Details;
 }
 
 interface RenderContext {
   readonly position: Position;
   readonly at: number;
-  /**
-   * The extra JSON properties for an order, contributed by the other changes of the command that placed it (see
-   * `ChangeBehaviour.orderFields`).
-   */
-  readonly orderFields?: string | undefined;
+  /** The id of the hold that the same command confirmed (see `ChangeBehaviour.confirmedHold`). */
+  readonly confirmedHold?: string | undefined;
 }
 
-interface ChangeBehaviour<T> {
+interface ChangeBehaviour<T, Details> {
   /**
    * The name of this change's field that holds a `PersonalRow` (a row that may name a customer), if it has one. It is
    * used to filter changes by customer, and to erase a customer's data.
@@ -54,14 +51,11 @@ interface ChangeBehaviour<T> {
   /** Returns the item that got another price by this change, if any. */
   repricedItem?(change: T): ItemId | undefined;
   /** Renders the change for the feed. */
-  show(change: T, renderer: Renderer, row: RenderContext): RenderedChange;
+  show(change: T, renderer: Renderer, row: RenderContext): RenderedChange<Details>;
   /** Set for a kind that the feed does not have. Returns the changes that the feed shows in its place. */
   shownAs?(change: T): readonly AnyChange[];
-  /**
-   * Returns extra JSON properties, without braces. If the same command placed an order, the change feed adds them to
-   * that order.
-   */
-  orderFields?(change: T): string | undefined;
+  /** Returns the id of the hold that this change confirmed. The feed adds it to the order of the same command. */
+  confirmedHold?(change: T): string | undefined;
   /**
    * Set for a kind of change that happens automatically when stock is freed, such as a waiting-list offer. The change
    * feed shows it after the command's other changes, and does not attribute it to the command's sender.
@@ -79,18 +73,18 @@ interface ChangeBehaviour<T> {
   key?(change: T): Hash128;
 }
 
-export interface ChangeKind<T = AnyChange> extends Member<T>, ChangeBehaviour<T> {}
+export interface ChangeKind<T = AnyChange, Details = object> extends Member<T>, ChangeBehaviour<T, Details> {}
 
 type ChangeOfKind<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
 
-export function change<const Kind extends string, F extends AnyFields>(
+export function change<const Kind extends string, F extends AnyFields, Details extends object = object>(
   description: {
     readonly kind: Kind;
     readonly code: number;
     readonly fields: F;
     readonly personal: NoInfer<keyof F> | undefined;
-  } & ChangeBehaviour<ChangeOfKind<Kind, F>>,
-): ChangeKind<ChangeOfKind<Kind, F>> {
+  } & ChangeBehaviour<ChangeOfKind<Kind, F>, Details>,
+): ChangeKind<ChangeOfKind<Kind, F>, NoInfer<Details>> {
   const { kind, code, fields, ...behaviour } = description;
   return { ...(member("kind", kind, code, fields) as Member<never>), ...behaviour };
 }

@@ -21,7 +21,7 @@ export const customerErased = change({
   movements: () => [],
   show: ({ orders, changes }) => ({
     number: orders[0] ?? 0,
-    details: `"orders":${JSON.stringify(orders)},"changes":${JSON.stringify(changes)}`,
+    details: { orders, changes },
   }),
 });
 

@@ -18,8 +18,13 @@ import { metadataForApi } from "../values/metadata.ts";
 import { change, type JournalRow, type RenderedChange } from "./change.ts";
 import { amountForFeed, fulfillmentForApi, refundReference } from "./shown-order.ts";
 
-function renderEvent(name: string, number: number, fields: object): RenderedChange {
-  return { number, details: `"${name}":${JSON.stringify({ number, ...fields })}` };
+function renderEvent<Name extends string, Fields extends object>(
+  name: Name,
+  number: number,
+  fields: Fields,
+): RenderedChange<Record<Name, { number: number } & Fields>> {
+  const event = { number, ...fields };
+  return { number, details: { [name]: event } as Record<Name, typeof event> };
 }
 
 export const orderFulfilled = change({
@@ -50,7 +55,7 @@ export const trackingChanged = change({
 });
 
 /** Readers from before the mark pay a refund unless it has a `reference`. So it has one exactly if it was paid elsewhere. */
-function refundForFeed(event: Extract<RefundEvent, { kind: "order-refunded" }>): object {
+function refundForFeed(event: Extract<RefundEvent, { kind: "order-refunded" }>) {
   const { refundMinor, texts, of, line, allocation, corrects, freedBy } = event;
   const payment = markOf(event).isPaidElsewhere
     ? { reference: refundReference(texts) ?? "(paid elsewhere)", paidElsewhere: true }
@@ -58,7 +63,7 @@ function refundForFeed(event: Extract<RefundEvent, { kind: "order-refunded" }>):
   return { refundMinor, ...payment, of, line, refundId: allocation?.refundId, corrects, freedBy };
 }
 
-function reversalForFeed(event: Extract<RefundEvent, { kind: "refund-reversed" }>): object {
+function reversalForFeed(event: Extract<RefundEvent, { kind: "refund-reversed" }>) {
   return { refundId: event.refundId, ...amountForFeed(event), correctedBy: event.correctedBy };
 }
 

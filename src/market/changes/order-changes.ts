@@ -9,6 +9,7 @@ import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/ro
 import { orderReturnFields, orderRow, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
+import { orderForApi } from "./order-for-api.ts";
 import { remainingCommittedParts, sliceLineByRanges, unitsByLine } from "./order-units.ts";
 import { amountForFeed, returnForApi } from "./shown-order.ts";
 
@@ -109,12 +110,11 @@ export function stockMovementsOfReturn(
 }
 
 /** Readers from before the mark pay or collect an exchange's `differenceMinor`, so the feed moves it to another field. */
-function withoutDifference(json: string): string {
-  const { exchange, ...order } = JSON.parse(json);
-  return JSON.stringify({
+function withoutDifference({ exchange, ...order }: ReturnType<typeof orderForApi>) {
+  return {
     ...order,
-    exchange: { ...exchange, differenceMinor: 0, paidElsewhereMinor: exchange.differenceMinor },
-  });
+    exchange: exchange && { ...exchange, differenceMinor: 0, paidElsewhereMinor: exchange.differenceMinor },
+  };
 }
 
 /** The change for a new order. The feed shows the order as it was placed, without later changes. */
@@ -125,11 +125,10 @@ export const orderPlaced = change({
   personal: "order",
   movements: ({ order }) =>
     withCommittedUnits(tradeMovements(order, order.lines, 1), remainingCommittedParts({ order }), 1),
-  show({ order }, renderer, { orderFields }) {
-    const placed = renderer.order({ order, cancellation: undefined });
+  show({ order }, renderer, { confirmedHold: hold }) {
+    const placed = orderForApi({ order }, renderer);
     const shown = order.details?.paidElsewhere ? withoutDifference(placed) : placed;
-    const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
-    return { number: order.number, details: `"order":${details}` };
+    return { number: order.number, details: { order: Object.assign(shown, { hold }) } };
   },
 });
 
@@ -148,12 +147,12 @@ export const orderCancelled = change({
   show(cancelled, renderer, { position, at }) {
     const { number } = cancelled.order;
     const state = { ...cancelled, cancellation: { order: number, position, at } };
-    const shown = renderer.order(state);
+    const shown = orderForApi(state, renderer);
     // See `amountForFeed`. The order has its own `paidElsewhereMinor`.
     const isPaidElsewhere = eventsOfKind(state, "cancellation-refunded")[0]?.paidElsewhere;
     return {
       number,
-      details: `"order":${isPaidElsewhere ? JSON.stringify({ ...JSON.parse(shown), refundMinor: 0 }) : shown}`,
+      details: { order: isPaidElsewhere ? { ...shown, refundMinor: 0 } : shown },
     };
   },
 });
@@ -166,6 +165,13 @@ export const unitsReturned = change({
   movements: ({ lines, restocked }) => lines.flatMap((line) => stockMovementsOfReturn(line, restocked)),
   show: (row) => ({
     number: row.order,
-    details: `"returned":${JSON.stringify({ number: row.order, ...returnForApi(row), ...amountForFeed(row), refundId: row.allocation?.refundId })}`,
+    details: {
+      returned: {
+        number: row.order,
+        ...returnForApi(row),
+        ...amountForFeed(row),
+        refundId: row.allocation?.refundId,
+      },
+    },
   }),
 });

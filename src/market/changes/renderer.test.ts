@@ -2,10 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { anyCharacter } from "../../lib/characters.test-support.ts";
+import { toJson } from "../../lib/json-text.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { OrderRow } from "../tables/rows.ts";
 import { formatMinorUnits } from "../values/money.ts";
+import { orderForApi, placedOrderForApi } from "./order-for-api.ts";
 import { createRenderer } from "./renderer.ts";
+import { itemForApi } from "./shown-item.ts";
 
 test("an amount in minor units is formatted as an exact decimal without trailing zeros", () => {
   const cases = [
@@ -95,6 +98,58 @@ test("an item's name survives rendering as JSON and parsing, whatever characters
     fc.property(fc.string({ unit: anyCharacter }), (name) => {
       const shown = JSON.parse(createRenderer("USD").item({ ...item, name })) as { name: string };
       assert.equal(shown.name, name);
+    }),
+  );
+});
+
+const anyText = fc.string({ unit: anyCharacter });
+const anyAmount = fc.oneof(fc.nat(), fc.integer({ min: 1e14, max: 1e15 }), fc.maxSafeNat());
+const anyRenderer = fc
+  .tuple(fc.nat(4), fc.constantFrom("staff", "public", "public-without-figures"))
+  .map(([digits, audience]) => createRenderer("USD", digits).for(audience));
+
+test("the template of a plain order gives the same bytes as its object, also for amounts of 16 digits", () => {
+  const line = fc.record(
+    { id: fc.constant(itemId(1)), name: anyText, quantity: fc.nat(), priceMinor: anyAmount, sku: anyText },
+    { requiredKeys: ["id", "name", "quantity", "priceMinor"] },
+  );
+  const fields = fc.record(
+    {
+      side: fc.constantFrom("buy", "sell"),
+      shape: fc.constantFrom("single", "lines"),
+      lines: fc.array(line, { minLength: 1 }),
+      totalMinor: anyAmount,
+      reference: anyText,
+      customer: anyText,
+    },
+    { requiredKeys: [] },
+  );
+  fc.assert(
+    fc.property(anyRenderer, fields, fc.constantFrom(undefined, "0f"), (renderer, drawn, secret) => {
+      const state = { order: { ...singleItemOrder, ...drawn }, cancellation: undefined };
+      assert.equal(renderer.order(state), toJson(orderForApi(state, renderer)));
+      assert.equal(renderer.placed(state.order, secret), toJson(placedOrderForApi(state, renderer, secret)));
+    }),
+  );
+});
+
+test("the template of a plain item gives the same bytes as its object", () => {
+  const fields = fc.record(
+    {
+      name: anyText,
+      title: anyText,
+      topic: anyText,
+      sku: anyText,
+      priceMinor: anyAmount,
+      held: fc.nat(),
+      sellVolume: fc.nat(),
+    },
+    { requiredKeys: ["name", "priceMinor"] },
+  );
+  fc.assert(
+    fc.property(anyRenderer, fields, (renderer, drawn) => {
+      const item = { id: itemId(1), quantity: 2, volume: 3, supplied: 9, changed: position(1), ...drawn };
+      assert.equal(renderer.item(item), toJson(itemForApi(item, renderer)));
     }),
   );
 });

@@ -48,18 +48,12 @@ export function returnForApi({
   restocked,
   refundMinor,
   exchangedFor,
-}: Omit<ReturnRow, "position" | "at">): object {
+}: Omit<ReturnRow, "position" | "at">) {
   const units = lines.map(({ line, quantity, fulfilled }) => ({ line, quantity, fulfilled }));
   return { lines: units, restocked, location: lines[0]?.location, refundMinor, exchangedFor };
 }
 
-export function fulfillmentForApi({
-  id,
-  lines,
-  texts,
-  location,
-  parts,
-}: RecordedEvent<"order-fulfilled">): object {
+export function fulfillmentForApi({ id, lines, texts, location, parts }: RecordedEvent<"order-fulfilled">) {
   return { id, lines, location, parts, tracking: texts?.tracking };
 }
 
@@ -74,7 +68,7 @@ export const refundReference = (texts: { readonly reference?: string } | undefin
 export const amountForFeed = ({
   refundMinor,
   paidElsewhere,
-}: Pick<ReturnRow, "refundMinor" | "paidElsewhere">): object =>
+}: Pick<ReturnRow, "refundMinor" | "paidElsewhere">) =>
   paidElsewhere ? { refundMinor: 0, paidElsewhereMinor: refundMinor } : { refundMinor };
 
 const followsOlderRules = ({ kind, lines, restoresBalances, isExplicit }: BalanceStep): boolean =>
@@ -94,27 +88,32 @@ function refundsForApi(history: OrderHistory) {
   const correctedBy = new Map(steps.get("refund")?.map(({ corrects, refundId }) => [corrects, refundId]));
   const last = all.at(-1)?.allocation;
   const owed = new Map(last?.debts?.map(({ refundId, amountMinor }) => [refundId, amountMinor]));
-  const [ofReturns, withoutGoods, ofCancellation] = (["return", "refund", "cancellation"] as const).map(
-    (kind) =>
-      steps.get(kind)?.map(({ at, refundMinor, texts, of, line, refundId, breakdown, ...step }) => ({
-        ...{
-          at: toIsoTime(at),
-          refundMinor,
-          reference: refundReference(texts),
-          of,
-          line,
-          refundId,
-          breakdown,
-        },
-        reversedAt: reversed.get(refundId),
-        owedMinor: owed.get(refundId),
-        overpaidMinor: step.allocation.overpaidMinor,
-        paidElsewhere: step.isPaidElsewhere || undefined,
-        correctedBy: correctedBy.get(refundId),
-        corrects: step.corrects,
-        freedBy: step.freedBy,
-      })),
+  const outcomeOf = ({ refundId, breakdown, ...step }: (typeof all)[number]) => ({
+    refundId,
+    breakdown,
+    reversedAt: reversed.get(refundId),
+    owedMinor: owed.get(refundId),
+    overpaidMinor: step.allocation.overpaidMinor,
+    paidElsewhere: step.isPaidElsewhere || undefined,
+    correctedBy: correctedBy.get(refundId),
+  });
+  const [ofReturns, ofCancellation] = (["return", "cancellation"] as const).map((kind) =>
+    steps.get(kind)?.map((step) => ({ refundMinor: step.refundMinor, ...outcomeOf(step) })),
   );
+  const withoutGoods = steps.get("refund")?.map((step) => {
+    const { at, refundMinor, texts, of, line, corrects, freedBy } = step;
+    const { overpaidMinor: _, ...outcome } = outcomeOf(step);
+    return {
+      at: toIsoTime(at),
+      refundMinor,
+      reference: refundReference(texts),
+      of,
+      line,
+      ...outcome,
+      corrects,
+      freedBy,
+    };
+  });
   const older = 1 + all.findLastIndex(followsOlderRules);
   return {
     ofReturns,
@@ -125,7 +124,7 @@ function refundsForApi(history: OrderHistory) {
   };
 }
 
-export function fulfillmentsForApi(history: OrderHistory): readonly object[] | undefined {
+export function fulfillmentsForApi(history: OrderHistory) {
   if (history.events === undefined) return undefined;
   const tracking = currentTracking(history);
   const undone = new Map(
@@ -139,11 +138,16 @@ export function fulfillmentsForApi(history: OrderHistory): readonly object[] | u
   }));
 }
 
+export interface LineUnits {
+  readonly unfulfilled?: number;
+  readonly fulfilled?: number;
+}
+
 /**
  * Returns, for each order line that needs shipping, its numbers of unfulfilled and fulfilled units. Other lines get an
  * empty object.
  */
-export function lineUnitsForApi(history: OrderHistory): readonly object[] {
+export function lineUnitsForApi(history: OrderHistory): readonly LineUnits[] {
   const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
   return unitsByLine(history).map(({ unfulfilled, fulfilled }, line) =>
     shipping.has(line)
@@ -152,7 +156,7 @@ export function lineUnitsForApi(history: OrderHistory): readonly object[] {
   );
 }
 
-export function historyForApi(history: OrderHistory): object {
+export function historyForApi(history: OrderHistory) {
   const { order, cancellation, returns = [] } = history;
   const cancelledAt = cancellation && toIsoTime(cancellation.at);
   const revision = revisionForApi(history);

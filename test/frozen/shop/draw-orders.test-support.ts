@@ -74,7 +74,7 @@ interface ShownOrder extends ShownRefund {
 /** What staff see of an order when they choose their next step. */
 function inspect(shop: HistoryWriter, order: OrderNumber) {
   const state = shop.order(order);
-  const shown: ShownOrder = historyForApi(state);
+  const shown = historyForApi(state) as ShownOrder;
   const units = unitsByLine(state).flatMap((ranges, line) =>
     (["fulfilled", "unfulfilled"] as const).map((status) => ({
       line,

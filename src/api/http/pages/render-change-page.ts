@@ -4,6 +4,7 @@ import { isCarried } from "../../../app/carried-changes.ts";
 import type { JournalChange } from "../../../app/schema.ts";
 import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
+import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
 import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
@@ -77,20 +78,14 @@ export function attributionOf(
   return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
 }
 
-function renderMovement({
-  id,
-  quantity,
-  held,
-  location,
-  aside,
-  committed,
-  displaced,
-}: StockMovement): string {
-  const where =
-    (location ?? displaced) === undefined
-      ? ""
-      : `,${JSON.stringify({ location, aside, displaced }).slice(1, -1)}`;
-  return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${committed === undefined ? "" : `,"committed":${committed}`}${where}}`;
+export function movementForApi({ id, quantity, held, committed, location, aside, displaced }: StockMovement) {
+  return {
+    id,
+    quantity,
+    held: held || undefined,
+    committed,
+    ...((location ?? displaced) !== undefined && { location, aside, displaced }),
+  };
 }
 
 /** `part` counts the feed's changes that stand for one recorded change. */
@@ -101,26 +96,24 @@ function renderChange(
   part: number,
 ): RenderedChange {
   const { position, at } = row;
-  const orderFields =
+  const confirmedHold =
     change.kind === "order-placed"
-      ? row.changes.map((other) => schema.kindOfChange(other).orderFields?.(other)).find(Boolean)
+      ? row.changes.map((other) => schema.kindOfChange(other).confirmedHold?.(other)).find(Boolean)
       : undefined;
   const { number, details } = schema
     .kindOfChange(change)
-    .show(change, renderer, { position, at, orderFields });
-  const stock = schema.movements(change).map(renderMovement);
+    .show(change, renderer, { position, at, confirmedHold });
+  const stock = schema.movements(change).map(movementForApi);
   const attribution = attributionOf(row, change);
-  const time = new Date(at).toISOString();
   // A restore re-applies some changes, such as refunds, that the change feed has already shown. Show these copies with
   // the kind "change-carried", so that shops do not pay out a refund twice.
   const origin = isCarried(change) ? positionBeforeRestore(row) : undefined;
   const kind = origin === undefined ? change.kind : "change-carried";
-  const own = details === undefined ? "" : `,${details}`;
   const fields =
     origin === undefined
-      ? own
-      : `,"original":{"position":${origin},"kind":"${change.kind}","number":${number}${own}}`;
+      ? details
+      : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
-  const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${kind}","stock":[${stock.join(",")}]${fields}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
+  const json = toJson({ id, position, at: renderer.isoTime(at), kind, stock, ...fields, ...attribution });
   return { id, kind, number, row, change, json };
 }

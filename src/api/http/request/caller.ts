@@ -3,7 +3,7 @@
  * `access` feature implements the gate.
  */
 import type { Actor } from "../../../market/changes/actor.ts";
-import type { Audience } from "../../../market/changes/renderer.ts";
+import type { Audience } from "../../../market/changes/presentation.ts";
 import type { Problem } from "./problem.ts";
 
 export type Scope = "read" | "checkout" | "stock" | "admin" | "fulfill";

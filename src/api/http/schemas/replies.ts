@@ -3,7 +3,7 @@
  * allow additional properties.
  */
 import * as v from "valibot";
-import { annotate, type Entries, field, type Reader } from "./reader.ts";
+import { annotate, type Entries, field, type Reader, type ValuesOf } from "./reader.ts";
 
 export const integer = v.pipe(v.number(), v.integer());
 export const decimal = v.number();
@@ -12,11 +12,17 @@ export const boolean = v.boolean();
 export const timestamp = annotate(string, { format: "date-time" });
 export const { array, nullable } = v;
 
-export const stringEnum = (...all: readonly string[]): Reader => v.picklist(all);
+export const stringEnum = <Name extends string>(...all: readonly Name[]): Reader<Name> => v.picklist(all);
 
-export function reply(required: Entries, optional: Entries = {}): Reader {
-  const others = Object.entries(optional).map(([name, schema]) => [name, v.exactOptional(schema as Reader)]);
-  return v.object({ ...required, ...Object.fromEntries(others) });
+export function reply<Always extends Entries, Optional extends Entries = Record<never, never>>(
+  required: Always,
+  optional?: Optional,
+): Reader<ValuesOf<Always> & Partial<ValuesOf<Optional>>> {
+  const others = Object.entries(optional ?? {}).map(([name, schema]) => [
+    name,
+    v.exactOptional(schema as Reader),
+  ]);
+  return v.object({ ...required, ...Object.fromEntries(others) }) as Reader as Reader<never>;
 }
 
 /** Gives a schema a name, so that OpenAPI defines it once and refers to it elsewhere. */

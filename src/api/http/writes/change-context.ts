@@ -4,6 +4,7 @@ import type { Decision, Refusal } from "../../../app/schema.ts";
 import type { WriteLatencyMonitor } from "../../../lib/pacing.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { OrderHistory } from "../../../market/tables/rows.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import type { Metrics } from "../request/metrics.ts";
 import type { ErrorFields } from "../request/problem.ts";
@@ -34,8 +35,10 @@ export interface RefusalView<R> {
 
 /** Describes how a reply of the market becomes an HTTP body. */
 export interface ReplyView<R> {
-  /** Renders the JSON for the `data` field of the HTTP reply. */
-  show(reply: R, context: ViewContext): string;
+  /** Builds the `data` field of the HTTP reply. */
+  show(reply: R, context: ViewContext): object;
+  /** A faster way to the JSON of what `show` returns. */
+  json?(reply: R, context: ViewContext): string;
   /**
    * The market stores only some fields of a reply. When a repeated request gets the stored reply, this reads the
    * missing fields from a replica whose state is as recent as `freshness` requires. Calls `then` exactly once, with
@@ -63,6 +66,8 @@ export interface Views {
 
 export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken"> & {
   readonly idempotencyKeys: Pick<IdempotencyKeys, "orderSecret" | "secretFor">;
+  /** Builds the reply about a changed order, for a route that must not show all of its fields. */
+  readonly showOrder?: ((history: OrderHistory) => object) | undefined;
 };
 
 export interface ChangeContext {

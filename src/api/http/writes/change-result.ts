@@ -7,6 +7,7 @@ import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
+import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
@@ -91,9 +92,18 @@ function getReplyView({ views }: ViewContext, { kind }: Decision): ReplyView<Dec
   return views.replies[kind] as ReplyView<Decision> | undefined;
 }
 
-/** Renders a successful write's result as JSON, for a whole reply or for one element of a batch's reply. */
-export function renderResult(context: ViewContext, { reply }: { readonly reply: Decision }): string {
-  return `{"data":${present(getReplyView(context, reply), "the view of a reply").show(reply, context)}}`;
+/**
+ * Renders a successful write's result as JSON, for a whole reply or for one element of a batch's reply. `fields` come
+ * first in its `data`, and must have other names than the view's own.
+ */
+export function renderResult(
+  context: ViewContext,
+  { reply }: { readonly reply: Decision },
+  fields?: object,
+): string {
+  const view = present(getReplyView(context, reply), "the view of a reply");
+  if (fields !== undefined) return toJson({ data: { ...fields, ...view.show(reply, context) } });
+  return `{"data":${view.json?.(reply, context) ?? toJson(view.show(reply, context))}}`;
 }
 
 /**

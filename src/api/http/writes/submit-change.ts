@@ -1,7 +1,6 @@
 /** The steps that all write requests share: read the body, submit a command, and answer with the result. */
 
 import { type Decision, type IdentifiedCommand, schema } from "../../../app/schema.ts";
-import type { Renderer } from "../../../market/changes/renderer.ts";
 import {
   type BufferedHttpContext,
   type HttpContext,
@@ -47,7 +46,7 @@ export function readChangeBody(
   readJson(http, handle, { empty });
 }
 
-export interface AnswerOptions {
+export interface AnswerOptions extends Pick<ViewContext, "showOrder"> {
   /** Delays the HTTP reply by this long after the market has answered. */
   readonly delayMs?: number;
   /** Extra fields for the `data` object of a successful reply. */
@@ -59,8 +58,6 @@ export interface AnswerOptions {
    * or returns. By default it shows the order as it was placed.
    */
   readonly showCurrentOrder?: OrderView;
-  /** Overrides the renderer that would be chosen for the caller. */
-  readonly renderer?: Renderer;
 }
 
 export function submitChange(
@@ -103,9 +100,6 @@ export function submitChange(
   context.replicas.submit(nowMs, encodeCommand(command), settled, toClaim, http.logged?.observers);
 }
 
-const addDataFields = (body: string, fields: object | undefined): string =>
-  fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
-
 /**
  * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits hidden
  * components of the bundles that they ordered.
@@ -113,11 +107,11 @@ const addDataFields = (body: string, fields: object | undefined): string =>
 function viewContextForCaller(
   context: ViewContext,
   { caller }: HttpContext,
-  chosen: Renderer | undefined,
+  showOrder: ViewContext["showOrder"],
 ): ViewContext {
-  if (chosen === undefined && caller.actor?.buyer === undefined) return context;
+  if (showOrder === undefined && caller.actor?.buyer === undefined) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
-  return { views, renderer: chosen ?? renderer.for("public"), hasToken, idempotencyKeys };
+  return { views, renderer: renderer.for("public"), showOrder, hasToken, idempotencyKeys };
 }
 
 export function answerChange(
@@ -125,7 +119,7 @@ export function answerChange(
   http: HttpContext,
   identity: RequestIdentity,
   result: ChangeResult,
-  { replyFields, renderer }: AnswerOptions = {},
+  { replyFields, showOrder }: AnswerOptions = {},
 ): void {
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);
@@ -137,7 +131,7 @@ export function answerChange(
       respond(
         http,
         200,
-        addDataFields(renderResult(viewContextForCaller(context, http, renderer), result), replyFields),
+        renderResult(viewContextForCaller(context, http, showOrder), result, replyFields),
         headers,
       ),
     );

@@ -2,7 +2,7 @@
 
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
-import { renderAccess, renderKey } from "../../../features/access/replies.ts";
+import { accessForApi, keyForApi } from "../../../features/access/replies.ts";
 import { accessKinds, accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
@@ -128,7 +128,7 @@ export const api = featureApi({
       reply: data(accessReply),
       handle: ({ context, http }) =>
         serveLinearizableQuery(context, http, { kind: "access" }, accessState, (rows) =>
-          rows.map(({ access }) => renderAccess(access)).join(),
+          rows.map(({ access }) => JSON.stringify(accessForApi(access))).join(),
         ),
     }),
     route("PATCH /access", {
@@ -146,12 +146,8 @@ export const api = featureApi({
       summary: "All keys, without their secrets.",
       reply: data(array(keyReply)),
       handle: ({ context, http }) =>
-        serveLinearizableQuery(
-          context,
-          http,
-          { kind: "access" },
-          accessState,
-          ([state]) => `[${state?.keys.map((key) => renderKey(key)).join() ?? ""}]`,
+        serveLinearizableQuery(context, http, { kind: "access" }, accessState, ([state]) =>
+          JSON.stringify(state?.keys.map((key) => keyForApi(key)) ?? []),
         ),
     }),
     route("POST /keys", {
@@ -181,9 +177,9 @@ export const api = featureApi({
     callerRoute,
   ],
   replies: {
-    "key-added": { show: ({ key }, { idempotencyKeys }) => renderKey(key, keySecret(idempotencyKeys, key)) },
-    "key-changed": { show: ({ key }) => renderKey(key) },
-    access: { show: ({ access }) => renderAccess(access) },
+    "key-added": { show: ({ key }, { idempotencyKeys }) => keyForApi(key, keySecret(idempotencyKeys, key)) },
+    "key-changed": { show: ({ key }) => keyForApi(key) },
+    access: { show: ({ access }) => accessForApi(access) },
   },
   refusals: {
     unauthorized: {

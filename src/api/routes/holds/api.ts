@@ -3,9 +3,10 @@
  * it.
  */
 
-import { renderHold } from "../../../features/holds/replies.ts";
+import { holdForApi } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
+import { toJson } from "../../../lib/json-text.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -76,7 +77,12 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
         const headers = addPositionHeader(uncachedHeaders(context, http, aged), position);
         if (found === undefined || !isVisibleToCaller(http, found))
           respondProblem(http, refusalToProblem(context, { reason: "hold-not-found" }), headers);
-        else respondData(http, renderHold(found, context.renderer.for(callerAudience(http.caller))), headers);
+        else
+          respondData(
+            http,
+            toJson(holdForApi(found, context.renderer.for(callerAudience(http.caller)))),
+            headers,
+          );
       };
       // If the hold is no longer in memory, a replica can search for it on disk. That is expensive, so only the shop's
       // own callers may trigger it.
@@ -102,7 +108,7 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
       rows,
       more,
       limit,
-      (hold) => renderHold(hold, context.renderer.for(callerAudience(http.caller))),
+      (hold) => toJson(holdForApi(hold, context.renderer.for(callerAudience(http.caller)))),
       ({ position }) => position,
     );
   const holds = {
@@ -262,8 +268,8 @@ export const api = featureApi({
   start: readHoldLimits,
   routes,
   replies: {
-    hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: completeReplayedHold },
-    "holds-released": { show: ({ released, remaining }) => JSON.stringify({ released, remaining }) },
+    hold: { show: ({ hold }, { renderer }) => holdForApi(hold, renderer), complete: completeReplayedHold },
+    "holds-released": { show: ({ released, remaining }) => ({ released, remaining }) },
   },
   refusals: {
     "hold-not-found": {

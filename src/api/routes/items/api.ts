@@ -1,6 +1,7 @@
 /** The HTTP routes that list, add, look up and change items. */
 
 import { itemId } from "../../../lib/units.ts";
+import { itemForApi } from "../../../market/changes/shown-item.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -115,8 +116,8 @@ export const api = featureApi({
     }),
   ],
   replies: {
-    "item-added": { show: ({ item }, { renderer }) => renderer.item(item) },
-    "item-changed": { show: ({ item }, { renderer }) => renderer.item(item) },
+    "item-added": { show: ({ item }, { renderer }) => itemForApi(item, renderer) },
+    "item-changed": { show: ({ item }, { renderer }) => itemForApi(item, renderer) },
   },
   refusals: itemRefusals,
   changes: {

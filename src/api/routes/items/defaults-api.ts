@@ -72,8 +72,11 @@ export const api = featureApi({
   ],
   replies: {
     "item-defaults": {
-      show: ({ requiresShipping, coversBundles, saleUnitsPerBuyer }) =>
-        JSON.stringify({ requiresShipping, coversBundles, saleUnitsPerBuyer }),
+      show: ({ requiresShipping, coversBundles, saleUnitsPerBuyer }) => ({
+        requiresShipping,
+        coversBundles,
+        saleUnitsPerBuyer,
+      }),
     },
   },
 });

@@ -1,7 +1,7 @@
 /** The HTTP routes for stock locations, and for transfers of units between them. */
 
-import { renderLocation } from "../../../features/items/add-location.ts";
-import { renderTransfer } from "../../../features/items/locations.ts";
+import { locationForApi } from "../../../features/items/add-location.ts";
+import { transferForApi } from "../../../features/items/locations.ts";
 import { hasRepeatedName } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -62,12 +62,8 @@ export const api = featureApi({
       query: {},
       reply: data(array(locationReply)),
       handle: ({ context, http }) =>
-        serveLinearizableQuery(
-          context,
-          http,
-          { kind: "locations" },
-          locationRow,
-          (rows) => `[${rows.map(renderLocation).join()}]`,
+        serveLinearizableQuery(context, http, { kind: "locations" }, locationRow, (rows) =>
+          JSON.stringify(rows.map(locationForApi)),
         ),
     }),
     route("POST /locations", {
@@ -96,8 +92,8 @@ export const api = featureApi({
     }),
   ],
   replies: {
-    location: { show: ({ location }) => renderLocation(location) },
-    transferred: { show: ({ transfer }) => renderTransfer(transfer) },
+    location: { show: ({ location }) => locationForApi(location) },
+    transferred: { show: ({ transfer }) => transferForApi(transfer) },
   },
   refusals: {
     "location-not-found": {

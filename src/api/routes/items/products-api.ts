@@ -3,7 +3,7 @@
  * their items at `/products`.
  */
 
-import { productRow, renderProduct } from "../../../features/items/products.ts";
+import { productForApi, productRow } from "../../../features/items/products.ts";
 import { editableProductTermNames } from "../../../market/items/term-declarations.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -81,7 +81,7 @@ export const api = featureApi({
         serveLinearizableQuery(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined
             ? refusalToProblem(context, { reason: "product-not-found", product })
-            : renderProduct(row),
+            : JSON.stringify(productForApi(row)),
         );
       },
     }),
@@ -100,7 +100,7 @@ export const api = featureApi({
       handle: (call) => submit(call, { kind: "edit-product", product: call.parameter, ...call.body }),
     }),
   ],
-  replies: { product: { show: ({ product }) => renderProduct(product) } },
+  replies: { product: { show: ({ product }) => productForApi(product) } },
   refusals: {
     "product-exists": {
       status: 409,

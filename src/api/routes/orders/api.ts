@@ -1,8 +1,8 @@
 /** The HTTP routes that place, list, look up and cancel orders. */
 
 import type { Position } from "../../../lib/units.ts";
-import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { OrderHistory } from "../../../market/tables/rows.ts";
+import { orderForApi, placedOrderForApi } from "../../../market/changes/order-for-api.ts";
+import type { OrderHistory, OrderRow } from "../../../market/tables/rows.ts";
 import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowScopesOrOpenMarket } from "../../http/request/caller.ts";
@@ -13,6 +13,7 @@ import type { RouteContext } from "../../http/route-context.ts";
 import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
+import type { ViewContext } from "../../http/writes/change-context.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./exports/export-orders.ts";
 import { orderChangeFields, preconditionOf, preconditionRefusals } from "./fields/if-revision.ts";
@@ -67,20 +68,29 @@ const listOrdersRoute = route("GET /orders", {
   },
 });
 
-function renderChangedOrder(
+/** Builds an order with the warnings about the command at `position`. */
+export function orderWithWarnings(history: OrderHistory, position: Position, { renderer }: ViewContext) {
+  const warning = debtWarning(history, position);
+  const more = warning === undefined ? misallocationWarnings(history, position) : { warnings: [warning] };
+  return { ...orderForApi(history, renderer), ...more };
+}
+
+function showChangedOrder(
   {
     position,
     cancelledAt: at,
     ...history
   }: OrderHistory & { readonly position: Position; readonly cancelledAt?: number },
-  { renderer }: { readonly renderer: Renderer },
-): string {
+  context: ViewContext,
+): object {
   const cancellation = at === undefined ? undefined : { order: history.order.number, position, at };
   const state = { ...history, cancellation };
-  const [shown, warning] = [renderer.order(state), debtWarning(state, position)];
-  const more = warning === undefined ? misallocationWarnings(state, position) : { warnings: [warning] };
-  return more === undefined ? shown : `${shown.slice(0, -1)},${JSON.stringify(more).slice(1)}`;
+  return context.showOrder?.(state) ?? orderWithWarnings(state, position, context);
 }
+
+/** An order's secret lets its holder read the order. Without an operator token, everybody may read every order. */
+const secretOf = ({ number }: OrderRow, { hasToken, idempotencyKeys }: ViewContext): string | undefined =>
+  hasToken ? idempotencyKeys.orderSecret(number) : undefined;
 
 export const api = featureApi({
   start: startOrderBackgroundWork,
@@ -156,21 +166,15 @@ export const api = featureApi({
   ],
   replies: {
     placed: {
-      // An order's secret lets its holder read the order. Omit it if the market has no operator token, because
-      // everybody may then read every order.
-      show: (state, { renderer, hasToken, idempotencyKeys }) =>
-        renderer.placed(
-          state.order,
-          hasToken ? idempotencyKeys.orderSecret(state.order.number) : undefined,
-          state,
-        ),
+      show: (state, context) => placedOrderForApi(state, context.renderer, secretOf(state.order, context)),
+      json: (state, context) => context.renderer.placed(state.order, secretOf(state.order, context), state),
     },
     cancelled: {
-      show: ({ order, position, at }, { renderer }) =>
-        renderer.order({ order, cancellation: { order: order.number, position, at } }),
+      show: ({ order, position, at }, context) =>
+        showChangedOrder({ order, position, cancelledAt: at }, context),
     },
-    returned: { show: renderChangedOrder },
-    "order-state": { show: renderChangedOrder },
+    returned: { show: showChangedOrder },
+    "order-state": { show: showChangedOrder },
   },
   refusals: { ...orderRefusals, ...preconditionRefusals },
   changes: {

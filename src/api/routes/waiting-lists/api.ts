@@ -3,14 +3,15 @@
  * id.
  */
 
-import { renderHold } from "../../../features/holds/replies.ts";
-import { renderOffers } from "../../../features/waiting-lists/pause.ts";
+import { holdForApi } from "../../../features/holds/replies.ts";
+import { offersForApi } from "../../../features/waiting-lists/pause.ts";
 import { entryView } from "../../../features/waiting-lists/queries.ts";
-import { renderEntry } from "../../../features/waiting-lists/replies.ts";
+import { entryForApi } from "../../../features/waiting-lists/replies.ts";
 import { offerSecondsByDefault, waitingListSettings } from "../../../features/waiting-lists/settings.ts";
 import { rankOf, waitingListLimits } from "../../../features/waiting-lists/tables.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
+import { toJson } from "../../../lib/json-text.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
@@ -192,7 +193,7 @@ const routes: readonly Route<HoldLimits>[] = [
             views.flatMap(({ waiting }) => waiting ?? []),
             more,
             size,
-            ({ entry, place }) => renderEntry(entry, "waiting", place, entry.ticks),
+            ({ entry, place }) => JSON.stringify(entryForApi(entry, "waiting", place, entry.ticks)),
             ({ entry }) => rankOf(entry),
           ),
         respondPage,
@@ -216,10 +217,14 @@ const routes: readonly Route<HoldLimits>[] = [
         entryView,
         ([{ waiting, offer } = {}]) => {
           if (waiting !== undefined && isVisibleToCaller(http, waiting.entry))
-            return renderEntry(waiting.entry, "waiting", waiting.place);
+            return JSON.stringify(entryForApi(waiting.entry, "waiting", waiting.place));
           if (offer === undefined || !isVisibleToCaller(http, offer))
             return refusalToProblem(context, { reason: "entry-not-found" });
-          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(callerAudience(http.caller)))}}`;
+          return toJson({
+            id: formatHash(hold),
+            status: "offered",
+            hold: holdForApi(offer, context.renderer.for(callerAudience(http.caller))),
+          });
         },
       ),
   }),
@@ -239,12 +244,12 @@ export const api = featureApi({
   start: readHoldLimits,
   routes,
   replies: {
-    offers: { show: renderOffers },
-    "entries-removed": { show: ({ removed, remaining }) => JSON.stringify({ removed, remaining }) },
+    offers: { show: offersForApi },
+    "entries-removed": { show: ({ removed, remaining }) => ({ removed, remaining }) },
     // Omit the customer: stored replies do not include it, and a replayed reply must equal the original one.
     "waiting-list-entry": {
       show: ({ entry, place }) =>
-        renderEntry(withoutCustomer(entry), place === undefined ? "left" : "waiting", place),
+        entryForApi(withoutCustomer(entry), place === undefined ? "left" : "waiting", place),
     },
   },
   refusals: {

@@ -1,5 +1,5 @@
 /** The operator's routes for whole waiting lists: pause or resume all offers, and remove many entries at once. */
-import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
+import { offersForApi, pauseTable } from "../../../features/waiting-lists/pause.ts";
 import { integritySince } from "../../../market/versions.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -44,7 +44,7 @@ export const operatorRoutes = [
     reply: data(offersReply),
     handle: ({ context, http }) =>
       serveLinearizableQuery(context, http, { kind: "offer-pause" }, pauseTable.row, (rows) =>
-        renderOffers({ isPaused: rows.length > 0 }),
+        JSON.stringify(offersForApi({ isPaused: rows.length > 0 })),
       ),
   }),
   route("PATCH /waiting-list/offers", {

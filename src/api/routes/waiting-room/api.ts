@@ -3,7 +3,7 @@
 import { arrivalMax } from "../../../features/orders/admission.ts";
 import { firstAdmissibleTick } from "../../../features/waiting-room/barriers.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
-import { renderSale } from "../../../features/waiting-room/replies.ts";
+import { saleForApi } from "../../../features/waiting-room/replies.ts";
 import { admissionThresholdOf, type PublicSale, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -79,14 +79,14 @@ const otherCustomersTicketProblem = problem(
   "This is another customer's ticket. Join the queue without a ticket to get your own.",
 );
 
-function renderSaleReply(
+function saleWithSeed(
   { idempotencyKeys }: ViewContext,
   sale: PublicSale,
   time: number,
   more: Readonly<Record<string, unknown>> = {},
-): string {
+): object {
   const isDrawn = sale.state === "ended" || time >= sale.opensAt + seedPublishDelayMs;
-  return renderSale(sale, time, {
+  return saleForApi(sale, time, {
     ...(isDrawn && { seed: deriveSaleSeed(idempotencyKeys, sale.nonce) }),
     ...more,
   });
@@ -108,7 +108,9 @@ function renderSaleView(
     admitsIn,
     ...(audience === "public-without-figures" && hiddenSaleFigures),
   };
-  return renderSaleReply(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
+  return JSON.stringify(
+    saleWithSeed(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more),
+  );
 }
 
 /**
@@ -350,8 +352,8 @@ export const api = featureApi({
   start: (context) => new WaitingRooms(context),
   routes,
   replies: {
-    admission: { show: ({ expiresIn }) => JSON.stringify({ expiresIn }) },
-    sale: { show: ({ sale, time }, context) => renderSaleReply(context, sale, time) },
+    admission: { show: ({ expiresIn }) => ({ expiresIn }) },
+    sale: { show: ({ sale, time }, context) => saleWithSeed(context, sale, time) },
   },
   refusals: {
     "not-admitted": {

@@ -38,14 +38,14 @@ import {
   optionFields,
   optionMeanings,
   overlapEndsAt,
-  renderWebhook,
   webhookFields,
+  webhookForApi,
   webhookReply,
 } from "./webhook-view.ts";
 
 const webhookWithSecretView = {
   show: ({ webhook }: { readonly webhook: WebhookRow }, { idempotencyKeys }: ViewContext) =>
-    renderWebhook(webhook, { secret: webhookSecret(idempotencyKeys, currentSecretPosition(webhook)) }),
+    webhookForApi(webhook, { secret: webhookSecret(idempotencyKeys, currentSecretPosition(webhook)) }),
 };
 
 /** Validates a webhook's URL, and normalises it according to the URL standard. */
@@ -192,9 +192,9 @@ export const api = featureApi({
       handle: ({ context, http }) =>
         serveLinearizableQuery(context, http, { kind: "webhooks" }, webhookRow, async (rows, _, read) => {
           const now = { position: read, at: Date.now() };
-          const show = async (row: WebhookRow): Promise<string> =>
-            renderWebhook(row, { behindSeconds: await secondsBehind(context, row, now) });
-          return `[${(await Promise.all(rows.map(show))).join()}]`;
+          const show = async (row: WebhookRow): Promise<object> =>
+            webhookForApi(row, { behindSeconds: await secondsBehind(context, row, now) });
+          return JSON.stringify(await Promise.all(rows.map(show)));
         }),
     }),
     route("POST /webhooks", {
@@ -263,7 +263,7 @@ export const api = featureApi({
   replies: {
     "webhook-added": webhookWithSecretView,
     "webhook-rotated": webhookWithSecretView,
-    "webhook-changed": { show: ({ webhook }) => renderWebhook(webhook) },
+    "webhook-changed": { show: ({ webhook }) => webhookForApi(webhook) },
   },
   refusals: {
     "change-not-failing": {

@@ -15,10 +15,10 @@ import {
 
 const isoTime = (at: number): string => new Date(at).toISOString();
 
-export function renderWebhook(
+export function webhookForApi(
   row: WebhookRow,
   { secret, behindSeconds }: { readonly secret?: string; readonly behindSeconds?: number | undefined } = {},
-): string {
+) {
   const { id, url, at, delivered, rotation, options } = row;
   const { pending } = progressOf(row);
   const failing = pending.flatMap(({ id: change, failure: own }) =>
@@ -27,7 +27,7 @@ export function renderWebhook(
   const failures = [row, ...pending].flatMap((one) => one.failure ?? []);
   const [failure] = failures;
   const status = failure === undefined ? "active" : row.failure?.isFinal ? "failed" : "failing";
-  return JSON.stringify({
+  return {
     ...{ id, url, secret, status, ...options },
     ...(failure && {
       error: failure.error,
@@ -40,7 +40,7 @@ export function renderWebhook(
       addedAt: isoTime(at),
       overlapEndsAt: rotation && isoTime(rotation.overlapEndsAt),
     },
-  });
+  };
 }
 
 export const optionMeanings = {

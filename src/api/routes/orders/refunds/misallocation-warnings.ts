@@ -6,7 +6,7 @@ import { eventsOfKind } from "../../../../market/tables/order-events.ts";
 import type { OrderHistory } from "../../../../market/tables/rows.ts";
 
 /** The reply's added fields, if the command at `position` was a correction that left such refunds. */
-export function misallocationWarnings(history: OrderHistory, position: Position): object | undefined {
+export function misallocationWarnings(history: OrderHistory, position: Position) {
   if (eventsOfKind(history, "refund-corrected").at(-1)?.position !== position) return undefined;
   const steps = refundSteps(history);
   const allocator = new RefundAllocator(history.order, steps, steps.length, "ignored");

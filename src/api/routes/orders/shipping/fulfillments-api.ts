@@ -71,8 +71,8 @@ const trackingBody = annotate(
 );
 
 interface FulfillmentRouteOptions extends Pick<typeof orderRouteOptions, "allow" | "reply"> {
-  /** Serializes an order as JSON for the reply. If omitted, the reply has all of the order's fields. */
-  readonly show?: (history: OrderHistory) => string;
+  /** Builds the order for the reply. If omitted, the reply has all of the order's fields. */
+  readonly show?: (history: OrderHistory) => object;
 }
 
 /**
@@ -82,7 +82,7 @@ interface FulfillmentRouteOptions extends Pick<typeof orderRouteOptions, "allow"
 export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view }: FulfillmentRouteOptions) {
   const onParcel = { ...orderRouteOptions, ...view };
   const send = (call: AnyCall, command: Parameters<typeof submit>[1], note: string | undefined): void =>
-    submit(call, command, { note, ...(show && { renderer: { ...call.context.renderer, order: show } }) });
+    submit(call, command, { note, showOrder: show });
   return [
     route(`POST ${root}/:number/fulfillments`, {
       ...onParcel,
