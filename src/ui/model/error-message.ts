@@ -53,6 +53,7 @@ const withFormLabels = (message: string): string =>
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")
     .replace('units with "restock": false', "units with the choice “no: write them off”")
     .replace('"restock": false', "“Write the units off”")
+    .replace(/ Leave "amountMinor" out[^.]*\./, "")
     .replace(/"location" (that has them, and) "refundMinor":/, "“Restock” location $1 “Refund amount”")
     .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => formLabelsByField[name] ?? name)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());

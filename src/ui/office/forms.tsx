@@ -23,13 +23,22 @@ export interface FieldProps {
   readonly onChange?: (event: { readonly currentTarget: { readonly value: string } }) => void;
 }
 
+const shownLinesMax = 8;
+
 export function Field({ label, value, type = "text", options, hint, ...rest }: FieldProps): JSX.Element {
   const id = useId();
   const text = `${value ?? ""}`;
   const common = { ...rest, id, "aria-describedby": hint && `${id}-hint` };
   const control = (): JSX.Element => {
     if (type === "checkbox") return <input {...common} type={type} defaultChecked={text !== ""} />;
-    if (type === "lines") return <textarea {...common} rows={2} defaultValue={text} />;
+    if (type === "lines")
+      return (
+        <textarea
+          {...common}
+          rows={Math.max(2, text.split("\n", shownLinesMax).length)}
+          defaultValue={text}
+        />
+      );
     if (options === undefined) return <input {...common} type={type as "text"} defaultValue={text} />;
     const choices = options.map(([each, shown]) => (
       <option key={each} value={each} {...{ defaultSelected: each === text }}>

@@ -135,7 +135,7 @@ function UnpaidLine({ total: { unpaidMinor, unpaidUnknown } }: Pick<Report, "tot
       <p class="card unsettled">
         {unpaidMinor > 0 && [
           <strong>Still unpaid today: {money(unpaidMinor)}</strong>,
-          " of these days' orders, which the payments count as paid. ",
+          " of these days' orders. The figures above count it as paid. ",
         ]}
         {!!unpaidUnknown && `For ${plural(unpaidUnknown, "order")}, it is not known what is unpaid. `}
         <Link to="/unsettled">See who owes what</Link>
