@@ -32,6 +32,10 @@ longTest("an idle thread gives its garbage back", async () => {
 });
 
 longTest("a thread is not stopped in short lulls, or if it has many live objects", async () => {
-  for (const options of [{ busyEvery: 5 }, { keptShare: 1 }])
+  for (const options of [{ busyEvery: 4 }, { keptShare: 1 }])
     assert.deepEqual(await afterPeriods(options), { isStopped: false, isSmall: false });
+});
+
+longTest("a thread is not stopped if work arrives right after its incremental collection", async () => {
+  assert.equal((await afterPeriods({ busyEvery: 5 })).isStopped, false);
 });

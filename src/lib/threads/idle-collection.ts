@@ -37,13 +37,20 @@ const oldSpaceBytes = (): number =>
   getHeapSpaceStatistics().find(({ space_name: name }) => name === "old_space")?.space_used_size ??
   Number.POSITIVE_INFINITY;
 
-async function collectGarbage(): Promise<void> {
-  if (oldSpaceBytes() > usedBytesMax) return;
-  // Node has no other way to start an incremental collection.
-  if (oldSpaceBytes() > liveBytesMax) await withoutWarnings(() => measureMemory({ execution: "eager" }));
-  if (oldSpaceBytes() > liveBytesMax) return;
+/**
+ * Runs one collection at most, and resolves to whether nothing more can be given back. A sale can begin during the
+ * incremental collection, so the stop-the-world collection waits for a further idle period.
+ */
+async function collectGarbage(mayStopThread: boolean): Promise<boolean> {
+  if (oldSpaceBytes() > liveBytesMax) {
+    // Node has no other way to start an incremental collection.
+    if (oldSpaceBytes() <= usedBytesMax) await withoutWarnings(() => measureMemory({ execution: "eager" }));
+    return oldSpaceBytes() > liveBytesMax;
+  }
+  if (!mayStopThread) return false;
   setFlagsFromString("--expose-gc");
   runInNewContext("gc")({ type: "major", execution: "sync", flavor: "last-resort" });
+  return true;
 }
 
 /** Call it once in each thread that runs for long. It does not keep the thread alive. Returns a function that stops it. */
@@ -56,10 +63,9 @@ export function collectWhenIdle(
   async function endPeriod(): Promise<void> {
     const isIdle = performance.eventLoopUtilization(periodStart).utilization < idleUtilizationMax;
     idlePeriods = isIdle ? idlePeriods + 1 : 0;
-    if (idlePeriods >= idlePeriodsMin && Math.abs(footprintBytes() - collectedBytes) >= changeBytesMin) {
-      await collectGarbage();
-      collectedBytes = footprintBytes();
-    }
+    const isDue =
+      idlePeriods >= idlePeriodsMin - 1 && Math.abs(footprintBytes() - collectedBytes) >= changeBytesMin;
+    if (isDue && (await collectGarbage(idlePeriods >= idlePeriodsMin))) collectedBytes = footprintBytes();
     periodStart = performance.eventLoopUtilization();
     timer.refresh();
   }
