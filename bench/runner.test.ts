@@ -4,7 +4,7 @@ import { runBenchmarks } from "./runner.ts";
 import type { BenchmarkSystem } from "./servers.ts";
 import type { Workload } from "./works.ts";
 
-test("systems start and warm up once, take turns in reversing order, and are closed even if one fails", async () => {
+test("systems start once, warm up in turns, take turns in reversing order, and are closed even if one fails", async () => {
   const events: string[] = [];
   const systems = ["A", "B", "C"].map(
     (name): BenchmarkSystem => ({
@@ -25,12 +25,15 @@ test("systems start and warm up once, take turns in reversing order, and are clo
       return { operations: 1, seconds, errors: 0 };
     },
   });
-  const works = [{ ...work("warm"), isWarmUp: true }, work("load")] as const;
+  const works = [{ ...work("warm"), isWarmUp: true, operationsMin: 2 }, work("load")] as const;
   const { failures } = await runBenchmarks([{ name: "shop", title: "", systems, works }], {
     rounds: 2,
     seconds: 1,
     log: () => undefined,
   });
-  assert.equal(events.join(" "), "warm-A warm-B load-A load-B load-B load-A close-A close-B close-C");
+  assert.equal(
+    events.join(" "),
+    "warm-A warm-B warm-A warm-B load-A load-B load-B load-A close-A close-B close-C",
+  );
   assert.deepEqual(failures, ["C failed in shop: broken"]);
 });

@@ -132,13 +132,14 @@ export async function runBenchmarks(
     servers.clear();
   };
 
-  /** Runs those of the workloads that apply to the system, and starts it first if necessary. */
+  /** Runs those of the workloads that apply to the system, which it starts if necessary. Resolves to the operations done. */
   const runTurn = async (
     group: BenchmarkGroup,
     works: readonly Workload[],
     system: BenchmarkSystem,
     round: number,
-  ): Promise<void> => {
+  ): Promise<number> => {
+    let operations = 0;
     const server = servers.get(system) ?? (await system.start());
     servers.set(system, server);
     for (const work of worksOf(group, system).filter((own) => works.includes(own))) {
@@ -148,6 +149,7 @@ export async function runBenchmarks(
         Math.ceil((work.times ?? 1) * options.seconds),
         round,
       );
+      operations += measured.operations;
       if (work.isWarmUp) continue;
       const key = keyOf(group, work, system);
       samples.set(key, [...(samples.get(key) ?? []), measured]);
@@ -157,6 +159,7 @@ export async function runBenchmarks(
       const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
       options.log(`${group.name} ${round}  ${system.name}  ${work.title}  ${value}${errors}`);
     }
+    return operations;
   };
 
   for (const group of groups) {
@@ -167,7 +170,7 @@ export async function runBenchmarks(
     // If a system fails, the report names it, and the other systems are still measured.
     const attempt = async (
       system: BenchmarkSystem,
-      action: () => Promise<void> | undefined,
+      action: () => Promise<unknown> | undefined,
     ): Promise<void> => {
       if (failed.has(system)) return;
       try {
@@ -180,11 +183,20 @@ export async function runBenchmarks(
         options.log(failures.at(-1) ?? "");
       }
     };
+    // Warm-ups take turns too, because an idle Bazaar gives its memory back, and its compiled code with it.
+    const warmUp = async (work: Workload): Promise<void> => {
+      for (let done = 0; done < (work.operationsMin ?? 1); ) {
+        const counts: number[] = [];
+        for (const system of systems)
+          await attempt(system, async () => counts.push(await runTurn(group, [work], system, 0)));
+        // If no system has done anything, the minimum is infinite, which ends the loop.
+        done += Math.min(...counts.filter((count) => count > 0));
+      }
+    };
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
       if (group.restarts === undefined) {
-        const warmUps = group.works.filter(({ isWarmUp }) => isWarmUp);
-        for (const system of systems) await attempt(system, () => runTurn(group, warmUps, system, 0));
+        for (const work of group.works.filter(({ isWarmUp }) => isWarmUp)) await warmUp(work);
         const turns = listTurns(systems, Math.ceil(options.rounds * (group.roundsShare ?? 1)));
         for (const work of group.works.filter(({ isWarmUp }) => !isWarmUp))
           for (const [system, round] of turns)

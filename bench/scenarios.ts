@@ -135,11 +135,11 @@ const leaderWarmUp: Workload = {
   systems: namesOf(...replicatedBazaars),
 };
 
-/** Node compiles Bazaar's code for longer than a peer's few functions. */
+/** Node goes on compiling Bazaar's code for some 60,000 operations, which is much longer than for a peer's few functions. */
 const shopWarmUps = (load: Workload["measure"]): readonly Workload[] => [
   warmUpWorkload(2, load),
-  { ...warmUpWorkload(3, load), systems: namesOf(...orderingBazaars) },
   leaderWarmUp,
+  { ...warmUpWorkload(3, load), operationsMin: 60_000, systems: namesOf(...orderingBazaars) },
 ];
 
 const checkoutLoad = hotItemHoldLoad(64);
@@ -161,8 +161,6 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
     roundsShare: 0.625,
     works: [
       ...shopWarmUps(checkoutLoad),
-      // Node goes on compiling Bazaar's code for some 30,000 checkouts.
-      { ...warmUpWorkload(10, checkoutLoad), systems: namesOf(...orderingBazaars) },
       {
         name: "hot-holds",
         title: "a buyer's hold and its confirmation, 64 connections",

@@ -17,6 +17,8 @@ export interface Workload {
   readonly times?: number;
   /** The workload only warms up the server's JIT compiler, and its results are discarded. */
   readonly isWarmUp?: true;
+  /** A warm-up is repeated until each system has done this many operations, however slow the machine is. */
+  readonly operationsMin?: number;
   /** The load leaves a processor idle, so deferred work does not slow it down. */
   readonly isLight?: true;
   /** The result is a time, not a rate. */
