@@ -110,7 +110,8 @@ export function SellArea(props: {
   if (shownAt.current.changes !== changes) shownAt.current = { changes, place };
   useEffect(() => {
     const timer = setTimeout(
-      () => setLatest({ changes, message: "" }),
+      // The timer may fire after the next change, before this effect is cleaned up.
+      () => setLatest((latest) => (latest.changes === changes ? { changes, message: "" } : latest)),
       shownAt.current.place === place ? toastDurationMs.here : toastDurationMs.elsewhere,
     );
     return () => clearTimeout(timer);
