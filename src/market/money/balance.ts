@@ -145,15 +145,17 @@ export function balanceOf({ states, missingOrders }: PurchaseOrders, isShared: b
   if (payout === undefined) return recordedBalance(states);
 
   const compared = statesBefore(states, payout.position);
-  // A program that finds no payment where there is none adds nothing to the records.
+  // A purchase that was not paid through the provider has no payment for a program to find.
   if (payout.reason === "no-payment" && !(usesProvider(compared) && usesProvider(states)))
     return recordedBalance(states);
   const debtMinor = reportedDebt(payout);
   if (debtMinor === undefined) return unknown;
+  const isExplained = debtMinor === replayEntries(compared).debtMinor;
   // What the provider lacks for an unstated payment may have been paid in another way.
-  if (payout.current) return debtMinor > 0 && hasUnstatedPayment(states) ? unknown : balanceWith(debtMinor);
+  if (payout.current)
+    return debtMinor > 0 && !isExplained && hasUnstatedPayment(states) ? unknown : balanceWith(debtMinor);
   // If the program found what the records do not explain, such as a failed transfer, only its next outcome can tell.
-  return debtMinor === replayEntries(compared).debtMinor ? recordedBalance(states) : unknown;
+  return isExplained ? recordedBalance(states) : unknown;
 }
 
 /**

@@ -132,6 +132,8 @@ const answers: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "card, cancel, found settled": "nobody",
     "card, cancel, found failed 100": "shop 100, failed 100",
     "card, cancel, found unknown 100 transferring": "unknown, transferring 100",
+    "card, exchange 20, found settled, exchange 30, unpaid, found shortfall 30":
+      "buyer 30, unpaid 0+0+30, shortfall 30",
     "card, found shortfall 30": "buyer 30, shortfall 30",
     "unpaid, refund 20, found shortfall 80": "buyer 80, unpaid 80, shortfall 80",
     "unpaid, cancel, found unknown 0 no-payment": "nobody",
