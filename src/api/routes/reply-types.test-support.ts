@@ -8,7 +8,7 @@ import type { InferOutput } from "valibot";
 import type { JournalChangeKind } from "../../app/schema.ts";
 import type { holdForApi } from "../../features/holds/replies.ts";
 import type { LongDecimal } from "../../lib/json-text.ts";
-import type { AnyChange, ChangeKind } from "../../market/changes/change.ts";
+import type { AnyChange, ChangeKind, RenderedChange } from "../../market/changes/change.ts";
 import type { placedOrderForApi } from "../../market/changes/order-for-api.ts";
 import type { itemForApi } from "../../market/changes/shown-item.ts";
 import type { Attribution, movementForApi } from "../http/pages/render-change-page.ts";
@@ -51,12 +51,14 @@ type FieldMismatches<Value, Schema, Path extends string, Name = keyof Value | ke
 type DeclaredDetails<Kind extends string, Changes = (typeof featureApis)[number]["changes"]> =
   Changes extends Record<Kind, infer Fields extends Entries> ? ValuesOf<Fields> : never;
 
-type ChangeMismatches<Each> =
-  Each extends ChangeKind<infer Change extends AnyChange, infer Details>
-    ? [DeclaredDetails<Change["kind"]>] extends [never]
-      ? `${Change["kind"]}.${keyof Details & string}`
-      : Mismatches<Details, DeclaredDetails<Change["kind"]>, Change["kind"]>
-    : "not a kind of change";
+type ChangeMismatches<Show> = Show extends (
+  change: infer Change extends AnyChange,
+  ...rest: never[]
+) => RenderedChange<infer Details>
+  ? [DeclaredDetails<Change["kind"]>] extends [never]
+    ? `${Change["kind"]}.${keyof Details & string}`
+    : Mismatches<Details, DeclaredDetails<Change["kind"]>, Change["kind"]>
+  : "not a kind of change";
 
 /** A component's name is optional in an item's row, because it is added only when the item is read. */
 type Tolerated = `${string}item.uses.name`;
@@ -68,7 +70,7 @@ export type CheckedReplies = [
   None<Mismatches<ReturnType<typeof placedOrderForApi>, InferOutput<typeof placedOrderReply>, "placed">>,
   None<Mismatches<ReturnType<typeof holdForApi>, InferOutput<typeof holdReply>, "hold">>,
   None<Mismatches<ReturnType<typeof itemForApi>, InferOutput<typeof itemReply>, "item">>,
-  None<ChangeMismatches<JournalChangeKind>>,
+  None<ChangeMismatches<JournalChangeKind["show"]>>,
   None<Mismatches<ReturnType<typeof movementForApi>[], InferOutput<typeof stockMovementsReply>, "stock">>,
   None<Mismatches<NonNullable<Attribution["by"]>, InferOutput<typeof actorReply>, "by">>,
 ];
@@ -79,5 +81,5 @@ export type DetectedMistakes = [
   // @ts-expect-error: The field has another type.
   None<Mismatches<{ id: string }, { id?: number }, "">>,
   // @ts-expect-error: The change lacks its order.
-  None<ChangeMismatches<ChangeKind<{ kind: "order-placed" }>>>,
+  None<ChangeMismatches<ChangeKind<{ kind: "order-placed" }>["show"]>>,
 ];

@@ -6,9 +6,9 @@ import { asTransient, refusal, reply } from "../../market/state/reply.ts";
 import { type AccessRow, accessRow, keyRow, publicKeyFields } from "./tables.ts";
 
 /** Builds an API key as the API shows it. */
-export function keyForApi(
+export function keyForApi<Secret extends string = never>(
   { id, name, scopes, status, at }: RecordOf<typeof publicKeyFields>,
-  secret?: string,
+  secret?: Secret,
 ) {
   return { id, name, scopes, status, secret, addedAt: new Date(at).toISOString() };
 }

@@ -64,7 +64,8 @@ function refundForFeed(event: Extract<RefundEvent, { kind: "order-refunded" }>) 
 }
 
 function reversalForFeed(event: Extract<RefundEvent, { kind: "refund-reversed" }>) {
-  return { refundId: event.refundId, ...amountForFeed(event), correctedBy: event.correctedBy };
+  const { refundMinor = 0, paidElsewhereMinor } = amountForFeed(event);
+  return { refundId: event.refundId, refundMinor, paidElsewhereMinor, correctedBy: event.correctedBy };
 }
 
 export const orderRefunded = change({
@@ -122,7 +123,7 @@ export const paymentChanged = change({
   fields: eventFields.payment,
   personal: "texts",
   movements: () => [],
-  show: ({ order, paid = "unstated", texts, amountMinor }) =>
+  show: ({ order, paid = "unstated" as const, texts, amountMinor }) =>
     renderEvent("payment", order, { paid, reference: texts.reference, amountMinor }),
 });
 
