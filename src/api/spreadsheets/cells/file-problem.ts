@@ -6,6 +6,21 @@ export interface FileProblem {
   readonly problem: string;
   /** The file's headings. They are included if choosing other columns may fix the problem. */
   readonly headings?: readonly string[];
+  /** Set if the problem is a question, which one of these answers settles. */
+  readonly choices?: readonly Choice[];
+}
+
+export interface Choice {
+  /** `ID=VALUE`, where `ID` names the question. */
+  readonly answer: string;
+  readonly label: string;
+  /** The units that the file lists if it is read in this way. */
+  readonly units?: number;
+}
+
+/** A question about a file. An import without a job does not ask it, and says in `warning` what it did instead. */
+export interface Doubt extends FileProblem {
+  readonly warning: string;
 }
 
 /**

@@ -133,6 +133,10 @@ export interface ItemFileRow extends RowIdentity {
   readonly terms?: Readonly<Partial<Record<TermName, string>>>;
   /** The item's state when the file was exported. */
   readonly exported?: ExportedItem;
+  /** In a count, the row's bin: its cells under headings such as `Aisle` and `Shelf`, folded and joined by spaces. */
+  readonly bin?: string;
+  /** In a delivery or a count, the filled cells that may name an item: its codes, names and descriptions. */
+  readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }
 
 export interface RowFormat {
