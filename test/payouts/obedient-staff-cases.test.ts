@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { paidAmountsSince } from "../../src/market/versions.ts";
-import { balanceSentence, unpaidOf } from "../../src/ui/office/money-needs.ts";
+import { adviceFor, balanceSentence, unpaidOf } from "../../src/ui/office/money-needs.ts";
 import { planRemedy, remedyCaution, remedySender } from "../../src/ui/office/money-remedies.ts";
 import type { SendRequest } from "../../src/ui/office/office.ts";
 import { money, ObedientStaff } from "./obedient-staff.ts";
@@ -242,4 +242,73 @@ test("no debt is named beside a payment that is unstated, mistyped or shared", a
     await told(),
     `Refunds of up to €1000 wait, because the same payment is on #${number}. [Edit payment] [Open #${number}]`,
   );
+});
+
+test("staff leave a difference that the shop's program collects, and later refunds, to that program", async (t) => {
+  const { shop, truth, staff, told } = await teapotOrder(t, "right");
+  const api = shop.books.api();
+  const payments: typeof api.payments = (purchase) =>
+    api.payments({ ...purchase, references: truth.payments });
+  const runProgram = () => shop.market.payOut(truth.number, { ...api, payments }, { record: true });
+  await truth.exchange("vase", "unmarked unpaid");
+  assert.equal(
+    balanceSentence(await staff.purchase(), money),
+    `It is not recorded how #${truth.number} was paid.`,
+  );
+  await runProgram();
+  assert.match(await told(), /If your shop's program collects it, wait/);
+  truth.payByCard(2_000);
+  await runProgram();
+  await truth.refund(1_000);
+  await staff.readBalance(true);
+  assert.equal(staff.refunded, 0);
+  await runProgram();
+  assert.deepEqual([staff.refunded, await told()], [1_000, ""]);
+});
+
+test("a refund that was paid and then corrected downwards is collected, or left to the buyer", async (t) => {
+  for (const hasProgram of [false, true]) {
+    const { truth, staff, assertEven } = await teapotOrder(t, "right");
+    const payOut = () => (hasProgram ? truth.payOut() : staff.readBalance(false));
+    await truth.refund(5_000);
+    await payOut();
+    await truth.correctRefund(5_000, 500);
+    await payOut();
+    await staff.followAdvice({ pays: "nothing" });
+    await payOut();
+    await assertEven();
+    assert.ok(staff.done.has(hasProgram ? "record-refund" : "settle"));
+  }
+});
+
+test("an erased customer's failed transfer is paid once, without a wait for the program", async (t) => {
+  const { truth, staff, told, assertEven } = await teapotOrder(t, "right");
+  await truth.refund(2_000);
+  await truth.payOut("failed");
+  await truth.erase();
+  await staff.followAdvice({ pays: "cash" });
+  assert.match(await told(), /^No program can check this again/);
+  await staff.followAdvice({ pays: "cash" });
+  await assertEven();
+});
+
+test("an unpaid difference is named only if it came after the settlement by hand", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "right");
+  await truth.settleByHand();
+  await truth.exchange("vase", "unpaid");
+  const { purchase, orders } = await staff.page();
+  const isNamed = (at: string) =>
+    adviceFor(
+      purchase,
+      money,
+      orders.map((order) => ({ ...order, at })),
+    )?.sentence.includes("Collect €2000");
+  assert.deepEqual(["1960-01-01T00:00:00.000Z", "2999-01-01T00:00:00.000Z"].map(isNamed), [false, true]);
+});
+
+test("a cancelled order whose payment was removed sends staff to that payment", async (t) => {
+  const { shop, truth, told } = await teapotOrder(t, "right");
+  await truth.refund("cancel");
+  await shop.ok(`POST /orders/${truth.number}/payment`, { paid: "unpaid" });
+  assert.match(await told(), /former payment, then settle by hand\. \[Settle by hand\]$/);
 });

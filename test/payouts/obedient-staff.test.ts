@@ -112,7 +112,7 @@ class History {
 
   async #change({ kind, item, way, amount }: Act): Promise<unknown> {
     const { truth, staff } = this;
-    // After a settlement by hand, the office advises only on further refunds.
+    // After a settlement by hand, there is no balance, so only further refunds are drawn.
     if (staff.done.has("settle") && !["refund", "return", "cancel"].includes(kind)) return;
     if (kind === "erase") return await truth.erase();
     if (kind === "restate") return truth.isErased || (await staff.press({ kind: "check-again" }));
@@ -213,13 +213,12 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
 }
 
 const everywhere = ["record-payment", "set-off", "part payment", "cancel-order", "pay-another-way", "settle"];
-const withOutcomes = [...everywhere, "chargeback", "check-again"];
 const cases: readonly (readonly [name: string, program: Program, expected: readonly string[]])[] = [
   ["without a payout program", "none", [...everywhere, "dashboard"]],
-  ["with a program", "prompt", [...withOutcomes, "record-refund"]],
-  ["with a program that is late, or stopped for a while", "late", withOutcomes],
-  ["with the client of 0.7", "0.7", everywhere],
-  ["with the client of 0.8", "0.8", withOutcomes],
+  ["with a program", "prompt", [...everywhere, "chargeback", "check-again"]],
+  ["with a program that is late, or stopped for a while", "late", everywhere],
+  ["with the client of 0.7", "0.7", ["set-off"]],
+  ["with the client of 0.8", "0.8", ["set-off"]],
 ];
 
 for (const [name, program, expected] of cases) {

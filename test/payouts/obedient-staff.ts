@@ -21,7 +21,7 @@ export const money = (minor: number): string => `€${minor}`;
 
 /** Reads the amount that follows these words, which are a regular expression. */
 function amountAfter(words: string, text: string): number | undefined {
-  const digits = new RegExp(`(?:${words}) €(\\d+)`).exec(text)?.[1];
+  const digits = new RegExp(`(?:${words}) €(-?\\d+)`).exec(text)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
@@ -80,19 +80,24 @@ export class ObedientStaff {
     return plan;
   }
 
-  /** Brings the provider's refunds to the total that a text names, if any. An excess is collected in cash. */
+  /** Brings the provider's refunds to the total that a text names, if any. */
   #matchRefunds(text: string): void {
-    const missing = (amountAfter("total", text) ?? this.refunded) - this.refunded;
-    if (missing < 0) this.truth.owed -= missing;
+    const missing = (amountAfter("total|if it was paid,", text) ?? this.refunded) - this.refunded;
+    if (missing < 0 && text.includes("collect the excess")) this.truth.owed -= missing;
     else assert.equal(this.truth.refundInDashboard(missing), missing, "the dashboard can refund it");
     if (missing > 0) this.done.add("dashboard");
   }
 
   /** Settles by hand, and moves the money that the text names. */
   async #settle(text: string): Promise<void> {
-    await this.press({ kind: "settle" });
+    const { version } = await this.purchase();
+    await this.request("POST", `orders/${this.truth.number}/purchase/settle`, { version });
+    this.done.add("settle");
+    const held = sum(this.truth.payments.map((id) => this.truth.shop.books.left(id)));
+    this.truth.owed -= held - (amountAfter("should come to", text) ?? held);
+    if (text.includes("pay them yourself")) this.truth.owed -= amountAfter("Refunds of", text) ?? 0;
     this.truth.owed += amountAfter("buyer owes", text) ?? 0;
-    this.truth.owed -= amountAfter("You owe the buyer|then pay|pay the other|^Refunds of", text) ?? 0;
+    this.truth.owed -= amountAfter("You owe the buyer|then pay|pay the other", text) ?? 0;
     this.#matchRefunds(text);
   }
 
@@ -140,16 +145,6 @@ export class ObedientStaff {
     await this.#settle(message);
   }
 
-  /** After an erasure no program can compare the dashboard with what the provider should hold, so staff do. */
-  async #compareByHand({ providerBalanceMinor }: Api["Purchase"], sentence: string): Promise<void> {
-    assert.ok(this.truth.isErased, `staff are left to guess: ${sentence}`);
-    const held = sum(this.truth.payments.map((id) => this.truth.shop.books.left(id)));
-    const due = held - present(providerBalanceMinor, "what the provider should hold");
-    assert.ok(due <= (amountAfter("up to", sentence) ?? due), `${due} is due, but: ${sentence}`);
-    await this.press({ kind: "settle" });
-    this.truth.owed -= due;
-  }
-
   /** Carries out one remedy. Returns false if the office gives no advice. */
   async followAdvice(buyer: Buyer): Promise<boolean> {
     const { advice, ...page } = await this.page();
@@ -165,8 +160,7 @@ export class ObedientStaff {
     else if (offers("check-again")) await this.press({ kind: "check-again" }, page);
     else {
       assert.ok(offers("settle"), `no button helps: ${sentence}`);
-      if (debt !== undefined || sentence.includes("since you settled")) await this.#settle(sentence);
-      else await this.#compareByHand(page.purchase, sentence);
+      await this.#settle(sentence);
     }
     return true;
   }

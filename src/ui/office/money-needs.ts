@@ -1,6 +1,7 @@
 /**
- * Puts a purchase's balance into words, and chooses the remedies that staff are offered. Only `balance` may say who owes
- * how much, or offer a remedy that moves money. `need` chooses the wording. money-remedies.ts has the remedies' requests.
+ * Puts a purchase's balance into words, and chooses the remedies that staff are offered. Only `balance` can establish a
+ * debt, and so offer a remedy that pays or collects it. `need` says what is in doubt while the balance is unknown.
+ * money-remedies.ts has the remedies' requests.
  */
 import { present, unreachable } from "../../lib/assert.ts";
 import type { Api, Office, Order } from "./office.ts";
@@ -53,9 +54,11 @@ export function unpaidOf({ payments = [] }: Purchase, order: number): number | "
   return payment?.unpaidUnknown ? "unknown" : (payment?.unpaidMinor ?? 0);
 }
 
+const refundWhatIsMissing = "refund what is missing only if no payout program runs.";
+
 function withProviderRefunds(sentence: string, balance: Purchase["balance"], money: Money): string {
   if (balance?.providerRefundsMinor === undefined) return sentence;
-  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; refund what is missing only if no payout program runs.`.trim();
+  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; ${refundWhatIsMissing} If they total more, collect the excess and settle by hand.`.trim();
 }
 
 /** Says who owes whom how much. It is empty if the market has sent no balance. */
@@ -68,8 +71,11 @@ export function balanceSentence(
 ): string {
   if (balance === undefined) return "";
   const { owedBy, amountMinor = 0, providerRefundsMinor } = balance;
-  if (providerRefundsMinor !== undefined && unstatedOrder({ payments }) !== undefined)
-    return `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded.`;
+  const unstated = unstatedOrder({ payments });
+  if (owedBy === "unknown" && unstated !== undefined)
+    return providerRefundsMinor === undefined
+      ? `It is not recorded how #${unstated} was paid.`
+      : `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded. Then ${refundWhatIsMissing}`;
   const sentences = {
     nobody: "Nothing is owed.",
     buyer: `The buyer owes ${money(amountMinor)}.`,
@@ -135,6 +141,25 @@ const sharedRow = ({ sharedWith = [] }: Purchase, effect: string): Row => [
   "open-order",
 ];
 
+/** A settlement by hand covers all that came before it, so only later refunds and orders are named. */
+function reopenedRow(
+  refundsMinor: number,
+  { settledByHand }: Purchase,
+  money: Money,
+  orders: readonly Order[],
+): Row {
+  const change =
+    refundsMinor > 0
+      ? `Refunds of ${money(refundsMinor)} were recorded since you settled this by hand. No program pays them, so pay them yourself.`
+      : "This has changed since you settled it by hand.";
+  const charges = orders.flatMap(({ number, at, paid, exchange }) =>
+    paid === "unpaid" && exchange && settledByHand && at > settledByHand.at
+      ? `Collect ${money(exchange.differenceMinor)} for #${number}.`
+      : [],
+  );
+  return [[change, ...charges].join(" "), "settle"];
+}
+
 /** The row for a need while the balance names no debt. */
 function needRow(
   { reason, amountMinor }: Need,
@@ -147,7 +172,10 @@ function needRow(
     case "shortfall":
       return unstated === undefined
         ? [`The provider lacks ${amount}, and it is not known who owes it.`, "edit-payment", "settle"]
-        : [`The provider lacks ${amount}, and it is not recorded how #${unstated} was paid.`, "edit-payment"];
+        : [
+            `The provider lacks ${amount}, and it is not recorded how #${unstated} was paid. If your shop's program collects it, wait.`,
+            "edit-payment",
+          ];
     case "failed":
     case "refused":
     case "exceeds-payments":
@@ -174,9 +202,7 @@ function needRow(
         "settle",
       ];
     case "reopened":
-      return amountMinor > 0
-        ? [`Refunds of ${amount} were recorded since you settled this by hand.`, "settle"]
-        : ["This has changed since you settled it by hand.", "settle"];
+      return reopenedRow(amountMinor, purchase, money, orders);
     case "late-failure":
       return [`You may owe ${amount}, because a transfer failed after you settled this.`, "settle"];
     case "former-payment":
@@ -217,28 +243,39 @@ const comparedReasons: readonly Need["reason"][] = [
   "former-payment",
 ];
 
+/** The row for a purchase whose balance names no debt. */
+function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
+  const { need, payout, payments = [], sharedWith = [], settledByHand } = purchase;
+  if (need && payout?.current === false && comparedReasons.includes(need.reason))
+    return hasErasedPayment(purchase)
+      ? ["No program can check this again, because the payment's id is erased.", "settle"]
+      : ["This changed after the payout program last checked it, so wait for its next check.", "check-again"];
+  if (need) return needRow(need, purchase, money, orders);
+  if (sharedWith.length > 0 && !settledByHand) return sharedRow(purchase, "No refund will be paid out");
+  const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
+  if (doubtful === undefined) return undefined;
+  const sentence = `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`;
+  return purchase.formerReferences?.some((id) => !purchase.references.includes(id))
+    ? [`${sentence} Check the refunds of its former payment, then settle by hand.`, "settle"]
+    : [sentence, "edit-payment", "settle"];
+}
+
 function rowFor(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
-  const { balance, need, payout, payments = [], sharedWith = [], settledByHand } = purchase;
+  const { balance, providerBalanceMinor } = purchase;
   if (balance?.amountMinor !== undefined) {
     const debtRow = balance.owedBy === "buyer" ? buyerDebtRow : shopDebtRow;
     const [sentence, ...remedies] = debtRow(purchase, money(balance.amountMinor), orders);
     return [withProviderRefunds(sentence, balance, money), ...remedies];
   }
-  if (need && payout?.current === false && comparedReasons.includes(need.reason))
-    return [
-      "This changed after the payout program last checked it, so wait for its next check.",
-      hasErasedPayment(purchase) ? "settle" : "check-again",
-    ];
-  if (need) return needRow(need, purchase, money, orders);
-  if (sharedWith.length > 0 && !settledByHand) return sharedRow(purchase, "No refund will be paid out");
-  const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
-  return (
-    doubtful && [
-      `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`,
-      "edit-payment",
-      "settle",
-    ]
-  );
+  const row = doubtRow(purchase, money, orders);
+  if (!row?.includes("settle") || !hasErasedPayment(purchase) || providerBalanceMinor === undefined)
+    return row;
+  // After an erasure, staff must make the comparison that no program can.
+  const [sentence, ...remedies] = row;
+  return [
+    `${sentence} Payments less refunds at your provider should come to ${money(providerBalanceMinor)}; even out only a difference with the buyer.`,
+    ...remedies,
+  ];
 }
 
 const hasGoods = (order: Order): boolean =>

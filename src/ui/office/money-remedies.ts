@@ -23,7 +23,7 @@ interface NewPayment {
 export type RemedyChoice = { readonly note?: string | undefined } & (
   | NewPayment
   | { readonly kind: "chargeback"; readonly amountMinor: number }
-  | { readonly kind: "pay-another-way" | "check-again" | "settle" | "remove-note" }
+  | { readonly kind: "pay-another-way" | "check-again" | "remove-note" }
 );
 
 /** The purchase that staff see, with all its orders, oldest first. */
@@ -51,7 +51,7 @@ export type RemedyPlan<Request = RemedyRequest> =
 /** A request before it gets its precondition and its note. Without a `route`, it patches the order. */
 interface Change {
   readonly order: number;
-  readonly route?: "payment" | "refunds" | "refunds/correct" | "purchase/settle";
+  readonly route?: "payment" | "refunds" | "refunds/correct";
   readonly body: object;
 }
 
@@ -197,11 +197,6 @@ function planChanges(choice: RemedyChoice, shown: ShownPurchase, money: Office["
       const body = { paid, ...(paid === "provider" && { reference }), note: "Check again" };
       return planned([{ order, route: "payment", body }], "The payout program will check this again.");
     }
-    case "settle":
-      return planned(
-        [{ order, route: "purchase/settle", body: { version: purchase.version } }],
-        "The money is settled by hand.",
-      );
     case "remove-note": {
       const noted = orders.filter(({ payoutNote }) => payoutNote);
       return planned(
