@@ -1912,6 +1912,12 @@ export interface components {
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
+            /** @description Set if the problem is a question. Send the file again with the `answer` of one choice. `units` is the total that the choice reads. */
+            readonly choices?: readonly {
+                readonly answer: string;
+                readonly label: string;
+                readonly units?: number;
+            }[];
         };
         readonly FileWarning: {
             readonly warning: string;

@@ -545,11 +545,29 @@ export function parseImported_addedLocations(value: unknown) {
   };
 }
 
+export const optionalOfFileProblem_choices = {
+  units: f.integer,
+};
+
+export function parseFileProblem_choices(value: unknown) {
+  const from = f.fields(value, "FileProblem.choices");
+  return {
+    answer: f.text(from, "answer"),
+    label: f.text(from, "label"),
+    ...f.optionalFields(from, optionalOfFileProblem_choices),
+  };
+}
+
+export const optionalOfFileProblem = {
+  choices: f.each(f.nested(parseFileProblem_choices)),
+};
+
 export function parseFileProblem(value: unknown) {
   const from = f.fields(value, "FileProblem");
   return {
     problem: f.text(from, "problem"),
     line: f.optionalInteger(from, "line"),
+    ...f.optionalFields(from, optionalOfFileProblem),
   };
 }
 
@@ -1577,9 +1595,23 @@ export function parsePaymentRefused(value: unknown) {
   };
 }
 
+export const optionalOfFileRefusedError_problems_choices = {
+  units: f.number,
+};
+
+export function parseFileRefusedError_problems_choices(value: unknown) {
+  const from = f.fields(value, "FileRefusedError.problems.choices");
+  return {
+    answer: f.text(from, "answer"),
+    label: f.text(from, "label"),
+    ...f.optionalFields(from, optionalOfFileRefusedError_problems_choices),
+  };
+}
+
 export const optionalOfFileRefusedError_problems = {
   line: f.number,
   headings: f.each(f.text),
+  choices: f.each(f.nested(parseFileRefusedError_problems_choices)),
 };
 
 export function parseFileRefusedError_problems(value: unknown) {

@@ -37,7 +37,7 @@ import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { describe, field, Invalid } from "../../http/schemas/reader.ts";
+import { describe, field, Invalid, invalid } from "../../http/schemas/reader.ts";
 import { array, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
@@ -46,6 +46,7 @@ import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-m
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
 import { DeliveryTally, foldDeliveryName } from "./delivery-tally.ts";
+import { parseAnswers } from "./import-job.ts";
 import { ImportLocations, renamingAdvice } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";
@@ -63,6 +64,17 @@ import { setStockProblem } from "./stock-warnings.ts";
 const textList = field({ type: "array", items: { type: "string" } }, (values) => values as string[]);
 
 export const importOptions = {
+  job: parameter(
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. The last two change only stock. With a job, every doubt is a problem with `choices`. Without one, it is a warning.",
+    oneOfWords("edit", "receive", "count"),
+  ),
+  answer: repeatedParameter(
+    "The `answer` of one of a problem's `choices`, such as `quantity=Ship Qty`. Repeat it for each question. It needs `job`.",
+    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
+      const answers = parseAnswers(values as string[]);
+      return typeof answers === "string" ? invalid(answers) : answers;
+    }),
+  ),
   dryRun: parameter("Only say what would happen, and list every problem.", queryBoolean),
   setStock: parameter(
     "The file is a count: its quantities replace the stock of existing items.",
@@ -103,7 +115,15 @@ export const importOptions = {
 
 type ImportOptions = ValuesOf<typeof importOptions>;
 
-export const fileProblemSchema = namedSchema("FileProblem", reply({ problem: string }, { line: integer }));
+const choices = describe(
+  "Set if the problem is a question. Send the file again with the `answer` of one choice. `units` is the total that the choice reads.",
+  array(reply({ answer: string, label: string }, { units: integer })),
+);
+
+export const fileProblemSchema = namedSchema(
+  "FileProblem",
+  reply({ problem: string }, { line: integer, choices }),
+);
 
 const headingsField = describe(
   "The file's headings, if another choice of columns may fix the problem.",
@@ -116,7 +136,7 @@ export const fileRefusedError: ErrorKind = {
   meaning: "The file cannot be imported. `problems` says why.",
   facts: {
     problemCount: integer,
-    problems: array(reply({ problem: string }, { line: integer, headings: headingsField })),
+    problems: array(reply({ problem: string }, { line: integer, headings: headingsField, choices })),
   },
 };
 
