@@ -46,6 +46,21 @@ function commandCase(line: string): DelayCase {
   return delayCase(name, words.join(" "), async (shop) => () => shop.run(name, ...words));
 }
 
+/** A case that imports a table of quantities, which must change the stock. */
+const stockFileCase = (name: string, quantity: number, ...words: readonly string[]): DelayCase =>
+  delayCase(name, "5,000 items", async (shop) => {
+    const file = shop.market.file(`${name}.csv`);
+    writeFileSync(
+      file,
+      table("name,quantity", shop.scaled(5_000), (i) => `Item ${i},${quantity}`),
+    );
+    return async () =>
+      assert.match(
+        await shop.run(name, file, "--location", "default", "--json", ...words),
+        /"changed": ?[1-9]/,
+      );
+  });
+
 /** A case of a subcommand that runs until it is stopped. It is stopped once it has printed `expected`. */
 const endlessCase = (name: string, words: readonly string[], expected: RegExp): DelayCase =>
   delayCase(name, words.join(" "), async ({ market }) => async () => {
@@ -118,6 +133,8 @@ export const subcommandCases: readonly DelayCase[] = [
     );
     return async () => assert.match(await shop.run("import", file, "--json"), /"changed": ?[1-9]/);
   }),
+  stockFileCase("receive", 12, "--delivery", "Acme 1"),
+  stockFileCase("count", 1_000_000),
   scrubCase,
   followerCase("resume", ({ market }, follower) => market.ask({ verb: "pause", name: follower })),
   followerCase("start", ({ market }, follower) => market.killAndKeepDown(follower)),

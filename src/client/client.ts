@@ -746,7 +746,34 @@ export class BazaarClient {
    * nothing.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
-    return await importItems(this.#api, await this.resource(), file, options);
+    return await importItems(this.#api, await this.resource(), file, options, options.job);
+  }
+
+  /**
+   * Add the units of a delivery note to the stock (docs/deliveries-and-counts.md). Each `name` is added only once. If
+   * the file can be read in several ways, it is refused, and its `problems` have `choices` for `options.answers`.
+   * Requires the scope `stock`.
+   */
+  async receiveDelivery(
+    name: string,
+    file: string | Uint8Array,
+    options: T.StockFileOptions = {},
+  ): Promise<T.ImportResult> {
+    return await importItems(
+      this.#api,
+      await this.resource(),
+      file,
+      { ...options, delivery: name },
+      "receive",
+    );
+  }
+
+  /**
+   * Replace the stock of the items on a count sheet by the counted units. It asks as `receiveDelivery` does. Requires
+   * the scope `stock`.
+   */
+  async countStock(file: string | Uint8Array, options: T.StockFileOptions = {}): Promise<T.ImportResult> {
+    return await importItems(this.#api, await this.resource(), file, options, "count");
   }
 
   /** Add an API key (docs/access.md). All calls about API keys and access settings require the scope `admin`. */

@@ -18,11 +18,20 @@ export async function importItems(
   api: Requester,
   resource: string,
   file: string | Uint8Array,
-  { columns = {}, newLocations = [], sameLocations = {}, ...others }: ImportOptions,
+  options: ImportOptions,
+  job: "edit" | "receive" | "count" | undefined,
 ): Promise<ImportResult> {
+  const {
+    columns = {},
+    newLocations = [],
+    sameLocations = {},
+    answers = [],
+    ...others
+  } = { ...options, job };
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
   for (const [name, heading] of Object.entries(columns)) query.append("column", `${name}=${heading}`);
+  for (const answer of answers) query.append("answer", answer);
   for (const name of newLocations) query.append("newLocation", name);
   for (const pair of Object.entries(sameLocations)) query.append("sameLocation", pair.join("="));
   return await upload(api, `/${resource}/import?${query}`, file, others.dryRun, parseImport);

@@ -397,16 +397,20 @@ export type Actor = ParsedReply<Api["Actor"]>;
 export interface ImportOptions {
   /** Import nothing, but report what would change and list every problem. */
   readonly dryRun?: boolean;
-  /** If set, the file's quantities replace the stock of existing items. */
+  /** With `edit`, a doubt about the file is a problem with `choices`. Without a job, it is a warning. */
+  readonly job?: "edit";
+  /** For each problem that has `choices`, the `answer` of one of them, such as `quantity=Ship Qty`. */
+  readonly answers?: readonly string[];
+  /** If set, the file's quantities replace the stock of existing items. This only warns where `countStock` asks. */
   readonly setStock?: boolean;
   /**
    * Makes the file a delivery with this name, such as the number of its delivery note. Its quantities are added to the
-   * stock. Repeating the name adds nothing.
+   * stock. Repeating the name adds nothing. This only warns where `receiveDelivery` asks.
    */
   readonly delivery?: string;
   /**
    * What to do with a row whose title is almost the same as an existing item's, as after a corrected typo
-   * (docs/files.md). The default is the market's `--import-similar` setting.
+   * (docs/reference/imports.md). The default is the market's `--import-similar` setting.
    */
   readonly similar?: "warn" | "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
@@ -431,6 +435,9 @@ export interface ImportOptions {
   /** The reason for the stock changes, which the change feed shows. */
   readonly note?: string;
 }
+
+/** How a delivery note or a count sheet is read. */
+export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;
 
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
@@ -488,6 +495,8 @@ export interface ItemFilter {
   readonly q?: string;
   /** Search for `q` in the sku too. */
   readonly searchSkus?: boolean;
+  /** Find the items that have all words of `q`, in any order. */
+  readonly searchWords?: boolean;
   /** `stock` sorts by lowest stock first, and `sales` by highest sales first. The default is `id`. */
   readonly sort?: "id" | "name" | "stock" | "sales";
   /** Selects only items with at most this many units available. */
@@ -532,7 +541,7 @@ export interface OrderFilter {
   readonly limit?: number;
 }
 
-/** Selects a table of orders, and says how it is written (docs/files.md). */
+/** Selects a table of orders, and says how it is written (docs/reports.md). */
 export interface OrderExport extends Omit<OrderFilter, "limit"> {
   /** Lists payments and refunds instead of order lines. `breakdown` splits them into parts or taxes. */
   readonly payments?: boolean;

@@ -5,7 +5,7 @@ type HelpGroups = Readonly<Record<string, string>>;
 
 export const subcommandGroups: HelpGroups = {
   "Run a market": "init up status doctor console watch config drain down",
-  Sell: "import export sale rehearse key access webhook forget-customer",
+  Sell: "import receive count export sale rehearse key access webhook forget-customer",
   "Back up and repair": "recover backup restore archive check repair member log",
   "Break a market": "kill start pause resume cut slow heal torture",
   "Learn and test": "demo tier playground lesson shop verify sim evaluate",

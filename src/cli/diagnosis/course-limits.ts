@@ -4,7 +4,9 @@ import { readCourseClusterFile } from "../../processes/supervisor/data-directory
 import { courseServers } from "../../protocol/course.ts";
 
 const limitedSubcommands =
-  "recover repair drain check export import lesson key access webhook sale forget-customer".split(" ");
+  "recover repair drain check export import receive count lesson key access webhook sale forget-customer".split(
+    " ",
+  );
 
 /** Throws `CommandFailure` if the subcommand needs something that the market's published protocol lacks. */
 export function requireCourseSupportsSubcommand(subcommand: string, flags: Record<string, unknown>): void {

@@ -1,9 +1,13 @@
-/** `import FILE`: adds and updates items of the running market from a file. Either all rows are imported, or none. */
+/**
+ * `import FILE`: adds and updates items of the running market from a file. Either all rows are imported, or none.
+ * `receive` and `count` send their files and print their results in the same way.
+ */
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import type { Choice } from "../../api/spreadsheets/cells/file-problem.ts";
 import { parseUserColumnMapping } from "../../api/spreadsheets/columns/user-column-mapping.ts";
-import type { importSubcommands } from "../../features/imports/operation.ts";
+import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
 import {
   CommandFailure,
   type ExitCode,
@@ -11,6 +15,7 @@ import {
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { withAccessTo } from "../programs/market-user.ts";
@@ -18,6 +23,7 @@ import { withAccessTo } from "../programs/market-user.ts";
 interface Problem {
   readonly line?: number | undefined;
   readonly problem: string;
+  readonly choices?: readonly Choice[];
 }
 
 interface DeliveryResult {
@@ -68,10 +74,14 @@ async function readImportFile(path: string): Promise<Uint8Array<ArrayBuffer>> {
   throw usageFailure(`${path} is empty.`);
 }
 
+const formatChoice = ({ answer, label, units }: Choice): string =>
+  `  --answer ${quoteForShell(answer)}  ${label}${units === undefined ? "" : `: ${units} units`}`;
+
 function formatProblems(problems: readonly Problem[], count: number): readonly string[] {
-  const lines = problems.map(
-    ({ line, problem }) => `${line === undefined ? "" : `line ${line}: `}${problem}`,
-  );
+  const lines = problems.flatMap(({ line, problem, choices = [] }) => [
+    `${line === undefined ? "" : `line ${line}: `}${problem}`,
+    ...choices.map(formatChoice),
+  ]);
   return count > problems.length ? [...lines, `and ${count - problems.length} more`] : lines;
 }
 
@@ -88,7 +98,7 @@ function formatDelivery(
   const effect = alreadyAddedAt
     ? `already added ${units} units at ${alreadyAddedAt}, so nothing is added now`
     : `${dryRun ? "would add" : "added"} ${units} units`;
-  const rest = `; to add the ${skippedUnits} skipped units, import only their rows under another name`;
+  const rest = `; to add the ${skippedUnits} skipped units, receive only their rows under another name`;
   return `the delivery ${JSON.stringify(name)} ${effect}${skippedUnits > 0 ? rest : ""}`;
 }
 
@@ -118,7 +128,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
   if (locations.length > 0) shown.push(`new locations: ${locations.join(", ")}`);
   if (keptStocks > 0)
     shown.push(
-      `the stock of ${keptStocks} items was kept, because orders may have changed it; --delivery NAME adds a delivery to it, and --set-stock replaces it by a count`,
+      `the stock of ${keptStocks} items was kept, because orders may have changed it; \`bazaar receive\` adds a delivery to it, and \`bazaar count\` replaces it`,
     );
   if (example !== undefined)
     shown.push(`read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, set --encoding`);
@@ -134,27 +144,39 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
   return `${shown.join("\n")}\n`;
 }
 
-export async function run(
-  flags: FlagValues<typeof importSubcommands.import.flags>,
-  operands: readonly string[],
+/** Says what became of the file, and lists its problems and questions. */
+function fileFailure(
+  code: ExitCode,
+  outcome: string,
+  problems: readonly Problem[],
+  count: number,
+): CommandFailure {
+  const advice = problems.some(({ choices }) => choices)
+    ? " Repeat the command, and add one --answer for each question."
+    : "";
+  return new CommandFailure(code, outcome + advice, formatProblems(problems, count));
+}
+
+/** Sends the file to the market, and prints the result. `own` has the query parameters that `flags` do not cover. */
+export async function importFile(
+  path: string,
+  flags: FlagValues<typeof fileFlags>,
+  own: Readonly<Record<string, string | boolean | readonly string[] | undefined>>,
 ): Promise<ExitCode> {
-  const [path = ""] = operands;
-  const named = parseUserColumnMapping(flags.column);
+  const { column, decimal, encoding, location, sheet } = flags;
+  const named = parseUserColumnMapping(column);
   if (typeof named === "string") throw usageFailure(`--${named}.`);
-  const query = new URLSearchParams({
-    dryRun: String(flags["dry-run"]),
-    setStock: String(flags["set-stock"]),
-    ...(flags.delivery !== undefined && { delivery: flags.delivery }),
-    ...(flags["skip-unknown"] && { skipUnknown: "true" }),
-    ...(flags.similar !== undefined && { similar: flags.similar }),
-    ...(flags.decimal !== undefined && { decimal: flags.decimal }),
-    ...(flags.encoding !== undefined && { encoding: flags.encoding }),
-    ...(flags.location !== undefined && { location: flags.location }),
-    ...(flags.sheet !== undefined && { sheet: flags.sheet }),
-  });
-  for (const column of flags.column) query.append("column", column);
-  for (const name of flags["new-location"]) query.append("newLocation", name);
-  for (const pair of flags["same-location"]) query.append("sameLocation", pair);
+  const parameters = {
+    dryRun: flags["dry-run"],
+    skipUnknown: flags["skip-unknown"],
+    newLocation: flags["new-location"],
+    sameLocation: flags["same-location"],
+    ...{ column, decimal, encoding, location, sheet },
+    ...own,
+  };
+  const query = new URLSearchParams();
+  for (const [name, values] of Object.entries(parameters))
+    for (const value of [values ?? []].flat()) if (value !== false) query.append(name, String(value));
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {
     method: "POST",
     body: await readImportFile(path),
@@ -166,19 +188,19 @@ export async function run(
       .catch(() => ({}))) as { error?: Partial<ImportResult> };
     const { problems = [], problemCount = 0 } = reply.error ?? {};
     if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
-    throw new CommandFailure(
-      exitCodes.failure,
-      "Nothing was imported.",
-      formatProblems(problems, problemCount),
-    );
+    throw fileFailure(exitCodes.failure, "Nothing was imported.", problems, problemCount);
   }
   const { data: outcome } = (await response.json()) as { data: ImportResult };
   process.stdout.write(flags.json ? `${JSON.stringify(outcome)}\n` : formatResult(outcome, flags["dry-run"]));
   const { problems, problemCount } = outcome;
   if (problemCount === 0) return exitCodes.ok;
-  throw new CommandFailure(
-    exitCodes.verification,
-    "The file cannot be imported.",
-    formatProblems(problems, problemCount),
-  );
+  throw fileFailure(exitCodes.verification, "The file cannot be imported.", problems, problemCount);
+}
+
+export async function run(
+  flags: FlagValues<typeof importSubcommands.import.flags>,
+  [path = ""]: readonly string[],
+): Promise<ExitCode> {
+  const { "set-stock": setStock, delivery, similar } = flags;
+  return await importFile(path, flags, { setStock, delivery, similar });
 }

@@ -1,4 +1,4 @@
-/** Declares the subcommand `import` and the settings for imports. */
+/** Declares the subcommands `import`, `receive` and `count`, and the settings for imports. */
 
 import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import type { Settings } from "../../lib/command-line/setting.ts";
@@ -30,35 +30,64 @@ export const importSettings = {
   },
 } satisfies Settings;
 
+/** The flags of all three subcommands. */
+export const fileFlags = {
+  "dry-run": toggle("only show what would change, and every problem with its line"),
+  "skip-unknown": toggle("skip and list the rows that match no item"),
+  column: texts(
+    "NAME=HEADING",
+    'which column of the file is the name, sku, quantity and so on, such as sku="Our code"; NAME= for none; may be repeated',
+  ),
+  location: text("NAME", "the stock location for rows that name none; default: default"),
+  "new-location": texts("NAME", "confirm that this location is not a renamed one; may be repeated"),
+  "same-location": texts("NAME=EXISTING", "the file's name for an existing location; may be repeated"),
+  sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
+  decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
+  encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
+  data,
+  json,
+};
+
+const answer = texts("ID=VALUE", "answer a question about the file with one of its choices; may be repeated");
+const fileNote = "The market must be running. FILE is text or an .xlsx workbook, or - for standard input.";
+const stockNote =
+  "Only stock changes. If the file can be read in several ways, nothing changes until you answer. docs/deliveries-and-counts.md has examples.";
+
 export const importSubcommands = {
   import: {
     summary: "add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none",
     operands: ["FILE"],
     flags: {
-      "dry-run": toggle("only show what would change, and every problem with its line"),
-      "set-stock": toggle("the file is a count: replace the stock of existing items by its quantities"),
-      delivery: text("NAME", "the file is a delivery: add its quantities to the stock, once for this name"),
-      "skip-unknown": toggle("add no items: skip and list the rows that match none"),
+      ...fileFlags,
       similar: choice(
         similarRowModes,
         "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
       ),
-      decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
-      column: texts(
-        "NAME=HEADING",
-        'which column of the file is the name, sku, price, quantity and so on, such as price="Regular price"; NAME= for none; may be repeated',
+      "set-stock": toggle("also replace the stock of existing items; it only warns where `count` asks"),
+      delivery: text(
+        "NAME",
+        "add the quantities to the stock, once for this name; it only warns where `receive` asks",
       ),
-      location: text("NAME", "the stock location for rows that name none; default: default"),
-      "new-location": texts("NAME", "confirm that this location is new; may be repeated"),
-      "same-location": texts("NAME=EXISTING", "the file's name for an existing location; may be repeated"),
-      sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
-      encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
-      data,
-      json,
     },
     notes: [
-      "The market must be running. FILE is text or an .xlsx workbook, or - for standard input.",
-      "Files of Shopify, WooCommerce, Magento, Square, Wix and other shops are recognised. docs/files.md has the details.",
+      fileNote,
+      "Files of Shopify, WooCommerce, Magento, Square, Wix and other shops are recognised. docs/files.md has examples.",
     ],
+  },
+  receive: {
+    summary: "add the units of a delivery note to the stock",
+    operands: ["FILE"],
+    flags: {
+      delivery: text("NAME", "required: the supplier and the note's number; each name is added only once"),
+      answer,
+      ...fileFlags,
+    },
+    notes: [fileNote, stockNote],
+  },
+  count: {
+    summary: "replace the stock of the items on a count sheet by the counted units",
+    operands: ["FILE"],
+    flags: { answer, ...fileFlags },
+    notes: [fileNote, stockNote],
   },
 } satisfies Record<string, Subcommand>;

@@ -32,3 +32,10 @@ test("advice about a return names the choices of its form", () => {
     "Record a return, with the “Restock” location that has them, and “Refund amount” 0 if so.",
   );
 });
+
+test("advice to use another subcommand names the job of the import screen", () => {
+  assert.equal(
+    userFacingErrorMessage({ message: "No. Use `bazaar import`. For bins, use `bazaar count`." }),
+    "No. Choose “Edit items” above. For bins, choose “Count the stock” above.",
+  );
+});

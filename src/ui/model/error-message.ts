@@ -1,6 +1,7 @@
 /** Rewrites API error messages for display in the browser, and removes advice that only a programmer could follow. */
 
 import { termsWith } from "../../market/items/term-declarations.ts";
+import { type ImportJob, importJobLabels } from "./import-questions.ts";
 import { termLabels } from "./term-labels.ts";
 export interface ApiError {
   /** The HTTP status. */
@@ -46,8 +47,10 @@ const withFormLabels = (message: string): string =>
     .replace("say --similar same", "choose “are the same item” above")
     .replace("say --similar new", "choose “are new items” above")
     .replace("say --skip-unknown", "choose “skip them” above")
-    .replace(/say --delivery NAME( instead of --set-stock)?/, "choose “add a delivery” above")
-    .replace("import without --set-stock", "choose “keep it” above")
+    .replace(/([Uu])se `bazaar (import|receive|count)`/g, (_, initial: string, command: string) => {
+      const label = importJobLabels[command === "import" ? "edit" : (command as ImportJob)];
+      return `${initial === "U" ? "Choose" : "choose"} “${label}” above`;
+    })
     .replace(/say --new-location .*/, "say above which location it is.")
     .replace(/, as in --location default.*/, " under “Units without a location lie at” above.")
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")

@@ -1,10 +1,18 @@
 /**
- * The screen that imports items from a file. It previews the import, and refreshes the preview when an option changes.
+ * The screen that edits items, receives a delivery or counts the stock from a file. It asks for the job first, previews
+ * the import, and refreshes the preview when an option or an answer changes.
  */
 import type { JSX, TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { sum } from "../../market/money/allocation/line-shares.ts";
 import { userFacingErrorMessage } from "../model/error-message.ts";
+import {
+  type ImportJob,
+  type ImportQuestion,
+  importJobLabels,
+  withAnswer,
+  withAsked,
+} from "../model/import-questions.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { useAsyncData } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
@@ -25,8 +33,14 @@ const columnLabels: StringsByName = {
   currency: "Currency",
   asExported: "Values at the export",
 };
-/** The columns that a delivery reads. */
-const deliveryColumns = ["name", "sku", "product", "options", "quantity", "location"];
+/** The columns that a delivery or a count reads. */
+const stockColumns = ["name", "sku", "product", "options", "quantity", "location"];
+const quantityLabels: StringsByName = { receive: "Units delivered", count: "Units counted" };
+const fileHints: Readonly<Record<ImportJob, string>> = {
+  edit: "A spreadsheet of items and prices, or an export of Shopify, WooCommerce, Magento, Square, Etsy or another shop.",
+  receive: "A delivery note. Its units are added to the stock, and nothing else changes.",
+  count: "A count sheet. Its units replace the stock of the items that it lists, and nothing else changes.",
+};
 const columnLabel = (name: string): string =>
   columnLabels[name]?.split(":")[0] ?? name.replace("quantity @", "Units at");
 const camelCase = (name: string): string =>
@@ -38,12 +52,28 @@ const shownColumnsMax = 8;
 const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
+const remarkText = (line: number | undefined, message: string): string =>
+  (line === undefined ? "" : `Line ${line}: `) + userFacingErrorMessage({ message });
+
+/** Shows all choices at once, so that their totals can be compared. None is preselected. */
+function Question(props: { question: ImportQuestion; choose(answer: string): void }): JSX.Element {
+  const { id, line, problem, choices = [], answer: chosen } = props.question;
+  return (
+    <fieldset class="question">
+      <legend>{remarkText(line, problem)}</legend>
+      {choices.map(({ answer, label, units }) => (
+        <label key={answer}>
+          <input type="radio" name={id} checked={answer === chosen} onChange={() => props.choose(answer)} />
+          {units === undefined ? label : `${label}: ${plural(units, "unit")}`}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
 function ImportProblemList({ plan }: { readonly plan: ImportPlan }): JSX.Element {
   const remark = (tone: string, line: number | undefined, message: string): JSX.Element => (
-    <li class={tone}>
-      {line === undefined ? "" : `Line ${line}: `}
-      {userFacingErrorMessage({ message })}
-    </li>
+    <li class={tone}>{remarkText(line, message)}</li>
   );
   const more = plan.problemCount + plan.warningCount - plan.problems.length - plan.warnings.length;
   return (
@@ -78,7 +108,7 @@ function deliveryText(
   const effect = alreadyAddedAt
     ? `already added ${plural(units, "unit")} on ${formatDateTime(alreadyAddedAt)}. Nothing is added again.`
     : `${verb} ${plural(units, "unit")} to the stock.`;
-  const rest = ` To add the ${plural(skippedUnits, "skipped unit")}, import only their rows under another name.`;
+  const rest = ` To add the ${plural(skippedUnits, "skipped unit")}, receive only their rows under another name.`;
   return `The delivery “${name}” ${effect}${skippedUnits > 0 ? rest : ""}`;
 }
 
@@ -129,8 +159,8 @@ function ImportPreview(props: {
       {plan.doubtfulLocations && <p role="alert">Choose above what each location is.</p>}
       {keptStocks > 0 && (
         <p>
-          The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To import a
-          delivery or a count, change “Stock of existing items” above.
+          The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To change
+          their stock, choose “{importJobLabels.receive}” or “{importJobLabels.count}” above.
         </p>
       )}
       <ImportProblemList plan={plan} />
@@ -168,15 +198,17 @@ function ImportPreview(props: {
   );
 }
 
-function FileImport({ file }: { readonly file: File }): JSX.Element {
+/** `sending` holds the latest upload, which may be that of another job or file. */
+function FileImport(props: {
+  job: ImportJob;
+  file: File;
+  sending: { current: Promise<unknown> };
+}): JSX.Element {
+  const { job, file, sending } = props;
   const { request, done, go } = useOffice();
-  const [settings, setSettings] = useState<StringsByName>({
-    similar: "ask",
-    requireLocation: "true",
-    refuseSurplus: "true",
-  });
-  // The name is `undefined` unless the file is a delivery.
-  const [delivery, setDelivery] = useState<string>();
+  const [settings, setSettings] = useState<StringsByName>({ job });
+  const [delivery, setDelivery] = useState("");
+  const [questions, setQuestions] = useState<readonly ImportQuestion[]>([]);
   const [assigned, setAssigned] = useState<StringsByName>({});
   const [columns, setColumns] = useState<StringsByName>();
   const [headings, setHeadings] = useState<readonly string[]>([]);
@@ -184,22 +216,22 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   const addHeadings = (more: readonly string[]): void =>
     setHeadings((all) => [...new Set([...all, ...more])]);
   // For each doubtful location of the file: "" until it is answered, then "new", or "=" and an existing location.
-  const [answers, setAnswers] = useState<ReadonlyMap<string, string>>(new Map());
-  const sending = useRef<Promise<unknown>>(Promise.resolve());
+  const [locationAnswers, setLocationAnswers] = useState<ReadonlyMap<string, string>>(new Map());
   const { data: locations } = useApiGet<readonly Api["Location"][]>("locations");
   const query = new URLSearchParams([
     ...Object.entries(settings).filter(([, value]) => value !== ""),
     ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
   ]);
-  if (delivery !== undefined) query.set("delivery", delivery.trim());
+  for (const { answer } of questions) if (answer) query.append("answer", answer);
+  if (job === "receive") query.set("delivery", delivery.trim());
   const lacksName = query.get("delivery") === "";
-  for (const [name, answer] of answers)
+  for (const [name, answer] of locationAnswers)
     if (answer === "new") query.append("newLocation", name);
     else if (answer !== "") query.append("sameLocation", name + answer);
   const latestQuery = useRef("");
   latestQuery.current = `${query}`;
   const send = async (dryRun: boolean): Promise<ImportPlan> => {
-    const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
+    const path = `items/import?dryRun=${dryRun}&${query}`;
     // Wait for the previous upload, because a front-end processes only one import file at a time.
     const reply = sending.current.then(() => request<ImportPlan>("POST", path, file));
     sending.current = reply.catch(() => {});
@@ -208,17 +240,23 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   const preview = useAsyncData(`${query}`, async () => {
     // Each preview uploads the file, so skip those that further typing has outdated.
     await sending.current;
-    if (lacksName || latestQuery.current !== `${query}`) return undefined;
+    const isOutdated = (): boolean => latestQuery.current !== `${query}`;
+    if (lacksName || isOutdated()) return undefined;
     try {
       const plan = await send(true);
+      if (isOutdated()) return undefined;
+      setQuestions((all) => withAsked(all, plan.problems));
       const read = Object.entries(plan.columns).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
       setColumns(Object.fromEntries(read.map(([name, heading]) => [camelCase(name), heading])));
       addHeadings([...read.map(([, heading]) => heading), ...plan.ignoredColumns]);
       const doubtful = (plan.doubtfulLocations ?? []).map((name) => [name, ""] as const);
-      setAnswers((all) => new Map([...all, ...doubtful.filter(([name]) => !all.has(name))]));
+      setLocationAnswers((all) => new Map([...all, ...doubtful.filter(([name]) => !all.has(name))]));
       return plan;
     } catch (error) {
-      const offered = error instanceof RequestRefusedError && error.details.problems?.[0]?.headings;
+      if (isOutdated() || !(error instanceof RequestRefusedError)) throw error;
+      const { problems = [] } = error.details;
+      setQuestions((all) => withAsked(all, problems));
+      const offered = problems[0]?.headings;
       if (!offered) throw error;
       addHeadings(offered);
       throw new Error(`${(error as Error).message} Use the menus above to say what each column has.`);
@@ -233,18 +271,22 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     );
     go("/items");
   };
+  const changeSetting = (name: string, value: string): void => {
+    setSettings({ ...settings, [name]: value });
+    // These settings change the headings and numbers that the answers were about.
+    if (["sheet", "decimal", "encoding"].includes(name)) setQuestions([]);
+  };
   const setting = (label: string, name: string, options: Parameters<typeof Select>[0]["options"]) => (
     <Select
       label={label}
       options={options}
       value={settings[name] ?? ""}
-      choose={(value) => setSettings({ ...settings, [name]: value })}
+      choose={(value) => changeSetting(name, value)}
     />
   );
   const same = (texts: readonly string[]) => texts.map((text) => [text, text] as const);
-  const readable = delivery === undefined ? Object.keys(columnLabels) : deliveryColumns;
-  const labelOf = (name: string): string =>
-    name === "quantity" && delivery !== undefined ? "Units delivered" : columnLabel(name);
+  const readable = job === "edit" ? Object.keys(columnLabels) : stockColumns;
+  const labelOf = (name: string): string => (name === "quantity" && quantityLabels[job]) || columnLabel(name);
   const menus = headings.map((heading) => {
     const [now = ""] = Object.entries({ ...columns, ...assigned }).find(([, each]) => each === heading) ?? [];
     // The column of a location is recognized only by its heading.
@@ -255,9 +297,10 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
         label={heading}
         value={names.includes(now) ? now : ""}
         options={names.map((name) => [name, labelOf(name) || (columns ? "not read" : "Choose …")])}
-        choose={(name) =>
-          setAssigned({ ...assigned, ...(now && { [now]: "" }), ...(name && { [name]: heading }) })
-        }
+        choose={(name) => {
+          setAssigned({ ...assigned, ...(now && { [now]: "" }), ...(name && { [name]: heading }) });
+          setQuestions([]);
+        }}
       />
     );
   });
@@ -267,10 +310,11 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     format !== "bazaar" &&
     "quantity" in read &&
     !("location" in read) &&
-    (added > 0 || Boolean(settings.setStock) || delivery !== undefined);
+    (added > 0 || job !== "edit");
   const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the same as ${name}`] as const);
+  const asNew = job === "edit" ? [["new", "a new location"] as const] : [];
   const meanings = (name: string): readonly (readonly [string, string])[] =>
-    name === "default" ? [["=default", "the existing default"]] : [["new", "a new location"], ...existing];
+    name === "default" ? [["=default", "the existing default"]] : [...asNew, ...existing];
   const format = preview.data?.format ?? "table";
   return (
     <div class="stack">
@@ -278,47 +322,34 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
         title={`How the columns of ${file.name} are read`}
         aside={format !== "table" && `recognized as ${format}`}
       >
-        <div class="choices">{menus.slice(0, shownColumnsMax)}</div>
+        {menus.length > 0 && <div class="choices">{menus.slice(0, shownColumnsMax)}</div>}
         <details hidden={menus.length <= shownColumnsMax}>
           <summary>{plural(menus.length - shownColumnsMax, "more column")}</summary>
           <div class="choices">{menus.slice(shownColumnsMax)}</div>
         </details>
         <div class="choices">
-          <Select
-            label="Stock of existing items"
-            value={delivery === undefined ? (settings.setStock ?? "") : "delivery"}
-            options={[
-              ["", "keep it"],
-              ["delivery", "add a delivery"],
-              ["true", "replace it by a count"],
-            ]}
-            choose={(value) => {
-              setSettings({ ...settings, setStock: value === "true" ? value : "" });
-              setDelivery(value === "delivery" ? "" : undefined);
-            }}
-          />
-          {delivery !== undefined && (
+          {job === "receive" && (
             <label>
               Name of the delivery
               <input value={delivery} onInput={(event) => setDelivery(event.currentTarget.value)} />
             </label>
           )}
           {setting("Unknown items", "skipUnknown", [
-            ["", delivery === undefined ? "add them" : "refuse the file"],
+            ["", job === "edit" ? "add them" : "refuse the file"],
             ["true", "skip them"],
           ])}
-          {Array.from(answers, ([name, answer]) => (
+          {Array.from(locationAnswers, ([name, answer]) => (
             <Select
               key={name}
               label={`The location “${name}” is`}
               value={answer}
               options={[["", "Choose …"], ...meanings(name)]}
-              choose={(value) => setAnswers(new Map(answers).set(name, value))}
+              choose={(value) => setLocationAnswers(new Map(locationAnswers).set(name, value))}
             />
           ))}
-          {delivery === undefined &&
+          {job === "edit" &&
             setting("Rows that resemble an item", "similar", [
-              ["ask", "ask"],
+              ["", "ask"],
               ["same", "are the same item"],
               ["new", "are new items"],
             ])}
@@ -336,18 +367,31 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
           {file.name.endsWith(".xlsx") ? (
             <label>
               Sheet
-              <input onChange={(event) => setSettings({ ...settings, sheet: event.currentTarget.value })} />
+              <input onChange={(event) => changeSetting("sheet", event.currentTarget.value)} />
             </label>
           ) : (
             setting("Encoding", "encoding", [["", "recognize it"], ...same(encodings)])
           )}
         </div>
       </Section>
+      {questions.length > 0 && (
+        <Section title="Questions">
+          {questions.map((question, index) => (
+            <Question
+              key={question.id}
+              question={question}
+              choose={(answer) => setQuestions(withAnswer(questions, index, answer))}
+            />
+          ))}
+        </Section>
+      )}
       {lacksName ? (
         <p role="alert">
           Name the delivery above, for example by its supplier and the number of its delivery note. Each name
           is added only once.
         </p>
+      ) : questions.some(({ answer }) => !answer) ? (
+        <p role="alert">Answer each question above to see the preview.</p>
       ) : (
         <WhenLoaded loaded={preview}>
           {(plan) =>
@@ -359,7 +403,15 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   );
 }
 
+const jobQuestion: ImportQuestion = {
+  id: "chosen-job",
+  problem: "What do you want to do?",
+  choices: Object.entries(importJobLabels).map(([answer, label]) => ({ answer, label })),
+};
+
 export function ImportScreen(): JSX.Element {
+  const [job, setJob] = useState<ImportJob>();
+  const sending = useRef<Promise<unknown>>(Promise.resolve());
   const [chosen, setChosen] = useState<{ readonly file: File; readonly key: number }>();
   const choose = async (input: HTMLInputElement): Promise<void> => {
     const [file] = input.files ?? [];
@@ -375,16 +427,21 @@ export function ImportScreen(): JSX.Element {
     <div class="stack">
       <Heading title="Import" />
       <div class="card">
-        <label>
-          File of items
-          <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
-        </label>
-        <p class="muted">
-          A spreadsheet of items, a delivery, a count, or an export of Shopify, WooCommerce, Magento, Square,
-          Etsy or another shop. You see what would change before anything does.
-        </p>
+        <Question
+          question={{ ...jobQuestion, answer: job ?? "" }}
+          choose={(answer) => setJob(answer as ImportJob)}
+        />
+        {job && (
+          <>
+            <label>
+              File of items
+              <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
+            </label>
+            <p class="muted">{fileHints[job]} You see what would change before anything does.</p>
+          </>
+        )}
       </div>
-      {chosen && <FileImport file={chosen.file} key={chosen.key} />}
+      {job && chosen && <FileImport job={job} file={chosen.file} sending={sending} key={job + chosen.key} />}
     </div>
   );
 }

@@ -1,0 +1,18 @@
+/** `receive FILE --delivery NAME`: adds the units of a delivery note to the stock, once for each name. */
+
+import type { importSubcommands } from "../../features/imports/operation.ts";
+import { type ExitCode, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { importFile } from "./import.ts";
+
+export async function run(
+  flags: FlagValues<typeof importSubcommands.receive.flags>,
+  [path = ""]: readonly string[],
+): Promise<ExitCode> {
+  if (!flags.delivery)
+    throw usageFailure(
+      "A delivery needs a name, so that it is never added twice.",
+      'Use the supplier and the number of the delivery note, as in --delivery "Acme 142".',
+    );
+  return await importFile(path, flags, { job: "receive", delivery: flags.delivery, answer: flags.answer });
+}
