@@ -236,7 +236,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       for (const amount of ["2", "20"]) await field("Refund amount").fill(amount);
       await review();
       await save("Refund");
-      assert.match((await status.textContent()) ?? "", /€21\.00 in all is to be refunded\.$/);
+      assert.match((await status.textContent()) ?? "", /€21\.00 in all is to be refunded\./);
       await open(`/orders/${number}`, "Cancel the order");
       assert.match(await review(), /Refund€8\.00/);
       await page.route("**/cancel", (route) => refund(300).then(() => route.continue()), { times: 1 });
@@ -308,6 +308,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     "units at locations are counted in an import's preview, in a count and in movements",
     async () => {
       await page.goto(`${market.url}/office#/import`);
+      await page.getByRole("radio", { name: "Edit items" }).check();
       const buffer = Buffer.from("name,price,quantity @ north,quantity @ south\nMug,1.00,30,7\n");
       await page.getByLabel("File of items").setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
       await page.getByRole("cell", { name: "37", exact: true }).waitFor();
@@ -354,7 +355,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await page.getByLabel("Reversed refund").selectOption("still owed");
     await page.getByRole("main").getByRole("button", { name: "Search" }).click();
     await page.getByRole("row").nth(2).waitFor({ state: "detached" });
-    await page.getByRole("row", { name: /€89\.00 owed/ }).waitFor();
+    await page.getByRole("row", { name: /reversed refund open/ }).waitFor();
     await enter(order, "Correct refund 1", {});
     assert.match(await review(), /€94\.00 in all is to be refunded/);
     assert.equal((await save("Correct")).refundedMinor, 9_400);
@@ -559,6 +560,14 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await review();
       await save("Save");
       await told("The buyer owes €8.00.");
+      // No whole refund matches the 50.00 that were paid, so “Pay another way” could not succeed.
+      await api("POST", `${order}/cancel`);
+      await page.reload();
+      await unsettled.getByText("You owe the buyer €50.00").waitFor();
+      assert.deepEqual(await unsettled.getByRole("button").allTextContents(), [
+        "Edit payment",
+        "Settle by hand",
+      ]);
     },
   );
 

@@ -98,7 +98,13 @@ test("a music shop sells a limited edition through the back office, from adding 
             "Variant of the product": "Shirt",
             Options: `size: ${size}`,
           },
-          { Name: `Bundle ${size}`, Price: "59", "Uses other items": `LP\nBook\nShirt ${size}` },
+          {
+            Name: `Bundle ${size}`,
+            Price: "59",
+            "Variant of the product": "Bundle",
+            Options: `size: ${size}`,
+            "Uses other items": `LP\nBook\nShirt ${size}`,
+          },
         ]),
       ];
       for (const item of items) {

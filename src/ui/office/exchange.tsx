@@ -52,7 +52,7 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
           label="Difference paid"
           name="paid"
           options={differenceOptions}
-          hint="Needed if the new items cost more, or if you hand over cash"
+          hint="Needed if the new items cost more, or if you hand over cash. Choose “not yet” until the money has arrived."
         />
       )}
       {(values.paid === "provider" || !hasConnectorRules({ caller })) && (

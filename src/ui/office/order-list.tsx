@@ -97,7 +97,7 @@ export function OrderTable(props: { readonly rows: readonly Order[]; readonly em
   const status = (order: Order): ComponentChildren => [
     <Badge status={orderStatusLabel(order)} />,
     unpaidMark(unpaid?.get(order.number)),
-    order.owedMinor && <small class="failure">{money(order.owedMinor)} owed</small>,
+    order.owedMinor && <small class="failure">reversed refund open</small>,
     order.payoutNote && <small class="failure">check the payout</small>,
     <small class="on-phone">{fulfillmentBadge(order)}</small>,
   ];

@@ -6,6 +6,7 @@ import { formatDateTime } from "./days.ts";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { adviceFor, balanceSentence } from "./money-needs.ts";
+import { remedyCaution } from "./money-remedies.ts";
 import {
   type Api,
   hasConnectorRules,
@@ -72,7 +73,14 @@ export function PaidFields(props: {
   const options = ways.map((way) => [way, wayLabels[way]] as const);
   return (
     <>
-      <Field label="Paid" name="paid" required value={value} options={[["", "Choose …"], ...options]} />
+      <Field
+        label="Paid"
+        name="paid"
+        hint={ways.includes("unpaid") ? "Choose “not yet” until the money has arrived" : ""}
+        required
+        value={value}
+        options={[["", "Choose …"], ...options]}
+      />
       {paid === "provider" && hasId && (
         <Field label="Payment's id" name="reference" required value={reference} />
       )}
@@ -198,7 +206,8 @@ export function SettleByHandDialog(
           </p>
         )}
         <p>
-          <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>
+          <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>{" "}
+          {remedyCaution("pay-another-way", purchase)}
         </p>
         <p>
           This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}

@@ -67,6 +67,7 @@ export function RefundDialog(
     );
   return (
     <DialogButton label={label} title="Refund without a return" review={review}>
+      <p>If goods came back or will not be sent, record the return or cancellation instead.</p>
       <Field
         label="Refund amount"
         name="refund"
@@ -177,7 +178,7 @@ export function RefundList({ order }: OrderProps): JSX.Element | false {
     reversedAt ? <s>{money(refundMinor)}</s> : money(refundMinor);
   const correction = (row: RefundRow) => [
     row.reversedAt && <small>{row.correctedBy ? `replaced by ${row.correctedBy}` : "reversed"}</small>,
-    row.owedMinor && <small class="failure">{money(row.owedMinor)} owed</small>,
+    row.owedMinor && <small class="failure">not made again</small>,
     <CorrectDialog order={order} row={row} label="Correct" />,
   ];
   const rows = refundRows(order);

@@ -12,7 +12,7 @@ import {
   remedySender,
   type ShownPurchase,
 } from "./money-remedies.ts";
-import { type Order, useOffice } from "./office.ts";
+import { type Office, type Order, useOffice } from "./office.ts";
 import {
   PaidFields,
   PaymentDialog,
@@ -82,10 +82,10 @@ function RecordPaymentDialog(props: RemedyProps): JSX.Element {
 }
 
 function ChargebackDialog(props: RemedyProps): JSX.Element {
-  const { decimals } = useOffice().caller;
+  const { caller, money } = useOffice();
   const plan = useRemedyPlanner(props);
   const review = async ({ amount = "", ...values }: FormValues): Promise<PreparedChange> => {
-    const amountMinor = parseAmountField("chargeback", amount, decimals);
+    const amountMinor = parseAmountField("chargeback", amount, caller.decimals);
     return {
       summary: <Receipt rows={[["Paid to the buyer by a chargeback", amountMinor, "total"]]} />,
       run: plan({ kind: "chargeback", amountMinor, ...noteFromForm(values) }),
@@ -94,6 +94,15 @@ function ChargebackDialog(props: RemedyProps): JSX.Element {
   return (
     <DialogButton label={props.remedy.label} submit="Record chargeback" review={review}>
       <p>{remedyCaution("chargeback", props.purchase)}</p>
+      {props.orders.map(
+        ({ number, paidElsewhereMinor }) =>
+          !!paidElsewhereMinor && (
+            <p key={number} class="failure">
+              #{number} already has refunds of {money(paidElsewhereMinor)} that were paid elsewhere. Enter
+              only a chargeback that is not among them.
+            </p>
+          ),
+      )}
       <Field
         label="Amount"
         name="amount"
@@ -123,6 +132,17 @@ function ConfirmDialog(props: RemedyProps & { readonly choice: RemedyChoice }): 
           only once it is recorded.
         </p>
       )}
+      {choice.kind === "pay-another-way" &&
+        purchase.payments?.map(
+          ({ order, paid, amountMinor }) =>
+            paid === "elsewhere" &&
+            amountMinor > 0 && (
+              <p key={order}>
+                This assumes that the buyer paid {money(amountMinor)} for #{order}. If they paid less, use
+                “Edit payment” instead.
+              </p>
+            ),
+        )}
       <p>{remedyCaution(choice.kind, purchase)}</p>
     </DialogButton>
   );
@@ -162,11 +182,20 @@ function renderRemedy(props: RemedyProps): ComponentChildren {
   );
 }
 
-/** Once a remedy has been refused, settling by hand is offered too. */
+/** Why a remedy is refused whatever staff enter. A further payment in cash is the one that is refused least. */
+function certainRefusal({ kind }: Remedy, shown: ShownPurchase, money: Office["money"]): string | undefined {
+  if (kind !== "record-payment" && kind !== "pay-another-way") return undefined;
+  const plan = planRemedy(kind === "record-payment" ? { kind, paid: "elsewhere" } : { kind }, shown, money);
+  return plan.kind === "refused" ? plan.message : undefined;
+}
+
+/** Settling by hand replaces a remedy that cannot succeed, and is added once one has been refused. */
 export function RemedyButtons(props: ShownPurchase & { readonly remedies: readonly Remedy[] }): JSX.Element {
   const { purchase, orders, remedies } = props;
-  const [refusal, onRefusal] = useState("");
-  const offered = remedies.filter(({ kind }) => !refusal || kind !== "settle");
+  const { money } = useOffice();
+  const refusals = remedies.map((remedy) => certainRefusal(remedy, props, money));
+  const [refusal = refusals.find(Boolean), onRefusal] = useState<string>();
+  const offered = remedies.filter(({ kind }, i) => !(kind === "settle" ? refusal : refusals[i]));
   return (
     <div class="row">
       {offered.map((remedy) => renderRemedy({ purchase, orders, remedy, onRefusal }))}

@@ -1,35 +1,49 @@
 /** Finds out whether parcels or money wait for staff, so that the menu can mark their screens. */
 import { useEffect, useRef } from "preact/hooks";
-import { useApiList, useOffice, withQuery } from "./office.ts";
+import { useAsyncData } from "../shared/market-data.ts";
+import { type Reply, type Scope, useOffice, withQuery } from "./office.ts";
 
 const refreshMsMin = 60_000;
+/** A page of a list can be empty although older rows follow. */
+const pagesMax = 20;
 
-/** Renders nothing. It reports the screens' paths at first, after each change, and at most once a minute on navigation. */
-export function WaitingWork({
-  place,
-  report,
-}: {
-  readonly place: string;
-  report(paths: readonly string[]): void;
-}): null {
-  const { may } = useOffice();
-  const lists = Object.entries({
-    "/ship": useApiList(
-      (after) => (may("read", "fulfill") ? withQuery("to-ship", { limit: 1, after }) : ""),
-      1,
-    ),
-    "/unsettled": useApiList(
-      (before) => (may("read") ? withQuery("purchases", { unpaid: "true", limit: 1, before }) : ""),
-      1,
-    ),
+/**
+ * Whether a list has a row. It is read again after a change or a navigation. Finding no row can mean a long search, so
+ * that is repeated at most once a minute.
+ */
+function useHasRow(
+  place: string,
+  scopes: readonly Scope[],
+  pathOf: (next: Reply<unknown>["next"]) => string,
+): boolean {
+  const { request, may, changes } = useOffice();
+  const last = useRef({ at: 0, place, changes });
+  const { data: hasRow = false, reload } = useAsyncData("", async () => {
+    last.current = { at: Date.now(), place, changes };
+    if (!may(...scopes)) return false;
+    for (let pages = 1, path = pathOf(undefined); ; pages++) {
+      const { data, next } = await request<readonly unknown[]>("GET", path);
+      if (data.length > 0 || next === undefined || pages === pagesMax) return data.length > 0;
+      path = pathOf(next);
+    }
   });
-  const refreshedAt = useRef(Date.now());
   useEffect(() => {
-    if (Date.now() - refreshedAt.current < refreshMsMin) return;
-    refreshedAt.current = Date.now();
-    for (const [, list] of lists) list.reload();
-  }, [place]);
-  const paths = lists.flatMap(([path, { data }]) => (data?.rows.length ? path : []));
+    const hasChanged = changes !== last.current.changes;
+    if (!hasChanged && place === last.current.place) return;
+    const timer = setTimeout(reload, hasChanged && hasRow ? 0 : last.current.at + refreshMsMin - Date.now());
+    return () => clearTimeout(timer);
+  }, [place, changes]);
+  return hasRow;
+}
+
+/** Renders nothing, and reports the paths of the screens on which work waits. */
+export function WaitingWork(props: { readonly place: string; report(paths: readonly string[]): void }): null {
+  const { place, report } = props;
+  const paths = [
+    useHasRow(place, ["read", "fulfill"], (after) => withQuery("to-ship", { limit: 1, after })) && "/ship",
+    useHasRow(place, ["read"], (before) => withQuery("purchases", { unpaid: "true", limit: 1, before })) &&
+      "/unsettled",
+  ].filter((path) => path !== false);
   useEffect(() => report(paths), [paths.join()]);
   return null;
 }
