@@ -10,9 +10,12 @@ import {
 import { priceDecimalMark } from "./cells/price-decimal-mark.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
+import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import { numberColumns } from "./columns/item-columns.ts";
 import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
+
+const moneyHeadingPattern = /\b(price|cost|amount|total)$/i;
 
 /**
  * Finds out whether the file's numbers use a decimal point or a decimal comma. Returns an error if that stays
@@ -20,11 +23,12 @@ import type { TableHeader } from "./table-header.ts";
  *
  * A number such as `2,5` decides it for the whole file; `1,234` does not. In a file that Bazaar exported, an ambiguous
  * price can decide it too, if one reading equals the price that was exported. If nothing else decides, a price that
- * has only one reading in its currency does.
+ * has only one reading in its currency does. If no prices are read, as in a delivery, the unread columns of money
+ * decide last. Other unread columns never do, because `4.10` may be a date.
  */
 export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
-  { columns, stores }: TableHeader,
+  { columns, stores, headings }: TableHeader,
   { currency, decimals }: { readonly currency: string; readonly decimals: number },
   pause: () => Promise<void>,
 ): Promise<DecimalMark | FileProblem> {
@@ -39,7 +43,15 @@ export async function findDecimalMark(
     ...numberColumns.flatMap((column) => columns.get(column) ?? []),
     ...stores.map(({ place }) => place),
   ];
+  const meaningOf = createHeadingRecognizer(currency);
+  const unreadMoneyPlaces = (columns.has("price") ? [] : headings).flatMap((heading, place) =>
+    meaningOf(heading)?.column === "price" || moneyHeadingPattern.test(heading) ? place : [],
+  );
   const rows = await visitRecords(records, pause, ({ line, cells }) => {
+    for (const place of unreadMoneyPlaces) {
+      const found = detectCellDecimalMark(cells[place] ?? "");
+      if (found === "," || found === ".") impliedMarks.add(found);
+    }
     for (const place of places) {
       const cell = cells[place] ?? "";
       const found = detectCellDecimalMark(cell);
