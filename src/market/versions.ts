@@ -120,3 +120,6 @@ export const connectorsSince = 13;
 
 /** From this version, a later payment can state its amount. */
 export const paidAmountsSince = 14;
+
+/** From this version, a search for items can look for each word by itself. */
+export const wordSearchSince = 14;

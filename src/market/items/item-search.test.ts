@@ -69,12 +69,13 @@ function matchesFilter({ name, title, topic, sku }: NamedItem, filter: ItemFilte
   )
     return false;
   if (filter.q === undefined) return true;
-  const part = normalizeForSearch(filter.q);
-  return (
-    part !== "" &&
-    [name, title, filter.searchSkus ? sku : undefined].some(
-      (text) => text !== undefined && normalizeForSearch(text).includes(part),
-    )
+  const whole = normalizeForSearch(filter.q);
+  return (filter.searchWords ? whole.split(" ") : [whole]).every(
+    (part) =>
+      part !== "" &&
+      [name, title, filter.searchSkus ? sku : undefined].some(
+        (text) => text !== undefined && normalizeForSearch(text).includes(part),
+      ),
   );
 }
 
@@ -103,6 +104,7 @@ const someFilter = fc
     {
       q: someText(4),
       searchSkus: fc.boolean(),
+      searchWords: fc.boolean(),
       topic: fc.constantFrom("a", "AB", "茶", "b"),
       after: fc.nat(3 * itemsPerBlock),
     },

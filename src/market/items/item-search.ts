@@ -1,6 +1,7 @@
 /** Searches items by topic and by a part of their name or title, ignoring case (search-text.ts). */
 import { present } from "../../lib/assert.ts";
 import type { ItemId } from "../../lib/units.ts";
+import { normalizeForSearch } from "../values/search-text.ts";
 import { type ItemTable, isHidden, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
 import {
   itemsPerBlock,
@@ -19,6 +20,8 @@ export interface ItemFilter {
   readonly q?: string;
   /** Search for `q` in the sku too. */
   readonly searchSkus?: boolean;
+  /** Search for each word of `q` by itself. An item must have them all, in any order. */
+  readonly searchWords?: boolean;
   /** Selects only items with a higher id. */
   readonly after?: ItemId;
   readonly limit: number;
@@ -46,7 +49,8 @@ const blocksPerTimeCheck = 16;
 export class ItemSearch<I extends NamedItem> {
   readonly table: ItemTable<I>;
   readonly #filter: ItemFilter;
-  readonly #query: TextQuery | undefined;
+  /** An item must match all of these. Undefined if no item can match. */
+  readonly #queries: readonly TextQuery[] | undefined;
   /**
    * The blocks of items searched so far, in order of id, beginning where the filter's `after` cursor points. For each
    * block, `#matchMasks` has a bit mask of its matching items.
@@ -57,8 +61,10 @@ export class ItemSearch<I extends NamedItem> {
   constructor(table: ItemTable<I>, filter: ItemFilter) {
     this.table = table;
     this.#filter = filter;
-    const { topic, q } = filter;
-    this.#query = topic === undefined && q === undefined ? undefined : prepareTextQuery(q, topic);
+    const { topic, q, searchWords } = filter;
+    const parts = searchWords && q ? [...new Set(normalizeForSearch(q).split(" "))] : [q];
+    const queries = (topic ?? q) === undefined ? [] : parts.map((part) => prepareTextQuery(part, topic));
+    this.#queries = queries.every((query) => query !== undefined) ? queries : undefined;
   }
 
   /**
@@ -74,8 +80,7 @@ export class ItemSearch<I extends NamedItem> {
       return firstMatchingItems(variantsOf(this.table, product), isFound, 0, limit);
     }
     if (topic === undefined && q === undefined) return firstMatchingItems(items, isListed, after, limit);
-    const query = this.#query;
-    if (query === undefined) return [];
+    if (this.#queries === undefined) return [];
     const found: I[] = [];
     const first = Math.floor(after / itemsPerBlock);
     let searched = 0;
@@ -91,7 +96,7 @@ export class ItemSearch<I extends NamedItem> {
         block ??= makeTextBlock(items.slice(start, start + itemsPerBlock));
         textBlocks[first + i] = block;
         this.#searchedBlocks[i] = block;
-        this.#matchMasks[i] = matchingItemsMask(block, query, this.#filter.searchSkus);
+        this.#matchMasks[i] = this.#matchMask(block);
       }
       for (let matches = this.#matchMasks[i] as number; matches !== 0; matches &= matches - 1) {
         const item = present(items[start + 31 - Math.clz32(matches & -matches)], "an item of a block");
@@ -102,10 +107,16 @@ export class ItemSearch<I extends NamedItem> {
   }
 
   #matchesTextQuery(item: I): boolean {
-    if ((this.#filter.topic ?? this.#filter.q) === undefined) return true;
+    return this.#queries?.length === 0 || this.#matchMask(makeTextBlock([item])) !== 0;
+  }
+
+  #matchMask(block: TextBlock): number {
+    const { searchSkus } = this.#filter;
     return (
-      this.#query !== undefined &&
-      matchingItemsMask(makeTextBlock([item]), this.#query, this.#filter.searchSkus) !== 0
+      this.#queries?.reduce(
+        (mask, query) => mask && mask & matchingItemsMask(block, query, searchSkus),
+        -1,
+      ) ?? 0
     );
   }
 }

@@ -47,12 +47,13 @@ const itemById = member("kind", "item", 1, { item: varint() });
 
 /**
  * Item filters that later versions added. `product` needs rules version 7. `isPublic`, which leaves out hidden items,
- * needs rules version 9. `searchSkus` needs rules version 12.
+ * needs rules version 9. `searchSkus` needs rules version 12, and `searchWords` 14.
  */
 const newerItemFilters = {
   product: optional(1, string),
   isPublic: optional(2, constant(true)),
   searchSkus: optional(4, constant(true)),
+  searchWords: optional(8, constant(true)),
 };
 
 /** The queries about items, which both replicas and catalogs answer. */

@@ -104,7 +104,14 @@ export function ItemList(): JSX.Element {
   const { query, money, may, request, go, caller } = useOffice();
   const { q, sku, product, sort, show, after } = Object.fromEntries(query);
   const shownOnly = { low: { maxQuantity: lowStockThreshold }, retired: { retired: "true" } }[show ?? ""];
-  const filters = { q, searchSkus: q && "true", product, sort, ...shownOnly, limit: rowsPerPage };
+  const filters = {
+    q,
+    ...(q && { searchSkus: "true", searchWords: "true" }),
+    product,
+    sort,
+    ...shownOnly,
+    limit: rowsPerPage,
+  };
   const list = useApiList<Item>(
     (next = after) => withQuery("items", sku ? { sku } : { ...filters, after: next }),
     rowsPerPage,

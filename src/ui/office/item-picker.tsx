@@ -29,7 +29,7 @@ async function search(request: SendRequest, text: string, of: "name" | "product"
     [
       { sku: text },
       { product: text, limit: matchesMax },
-      { q: text, limit: searchedMax, searchSkus: "true" },
+      { q: text, limit: searchedMax, searchSkus: "true", searchWords: "true" },
     ].map((filter) => find(withQuery("items", filter))),
   );
   const found = [...ofProduct, ...byText];

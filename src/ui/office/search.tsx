@@ -45,7 +45,10 @@ export function SearchResultsScreen(): JSX.Element {
     may("read", "checkout") ? orderPaths : [],
     ({ number }) => number,
   );
-  const itemPaths = [...by("items", ["sku", "product"]), `${by("items", ["q"])}&searchSkus=true`];
+  const itemPaths = [
+    ...by("items", ["sku", "product"]),
+    `${by("items", ["q"])}&searchSkus=true&searchWords=true`,
+  ];
   const items = useFoundRows<Api["Item"]>(itemPaths, ({ id }) => id);
   return (
     <div class="stack">

@@ -8,7 +8,7 @@ import type { ItemRank, ItemSortOrder } from "../../../market/items/item-ranking
 import { itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { allocationsSince, integritySince, stockSince } from "../../../market/versions.ts";
+import { allocationsSince, integritySince, stockSince, wordSearchSince } from "../../../market/versions.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { encodeItemCursor, renderItemPage } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
@@ -29,6 +29,7 @@ export const itemFilters = {
   sku: parameter("The one item that has this sku, or none. Cannot be combined with other filters.", sku),
   q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
   searchSkus: parameter("`q` also searches the skus.", queryBoolean),
+  searchWords: parameter("`q` finds the items that have all of its words, in any order.", queryBoolean),
   sort: parameter(
     "By default `id`. `stock`: the lowest first; `sales`: the most traded first.",
     oneOfWords("id", "name", "stock", "sales"),
@@ -62,11 +63,14 @@ export function listItems({
   // Ask the replica to leave out hidden items only if the market's rules version is known to support that. Otherwise
   // `context.items` removes them from the reply.
   const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
-  // During an upgrade, `q` searches only names and titles.
+  // During an upgrade, `q` searches only names and titles, and only for its whole text.
   const skus = filters.searchSkus && {
     searchSkus: hasRulesVersion(context.replicas.rules, allocationsSince),
   };
-  const list = buildItemsQuery({ ...filters, ...skus, ...(isPublic && { isPublic }) }, context);
+  const words = filters.searchWords && {
+    searchWords: hasRulesVersion(context.replicas.rules, wordSearchSince),
+  };
+  const list = buildItemsQuery({ ...filters, ...skus, ...words, ...(isPublic && { isPublic }) }, context);
   if ("status" in list) return rejectRequest(http, list);
   const nextOf = list.query.kind === "ranked-items" ? sortCursorEncoder(list.query.sort) : undefined;
   return context.items.read({
@@ -101,8 +105,9 @@ function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteCon
   return rulesVersionProblem(rules, 4, "this filter") ?? sortedItemsQuery(filters);
 }
 
-const filterConditions = ({ topic, q, product, isPublic, searchSkus }: ItemFilters) => ({
+const filterConditions = ({ topic, q, product, isPublic, searchSkus, searchWords }: ItemFilters) => ({
   ...(searchSkus && { searchSkus }),
+  ...(searchWords && { searchWords }),
   ...(isPublic && { isPublic }),
   ...(product !== undefined && { product }),
   ...(topic !== undefined && { topic }),

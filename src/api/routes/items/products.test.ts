@@ -119,3 +119,15 @@ test("under rules version 6, requests that involve products, bundles, locations 
   ] as const;
   for (const [request, body] of calls) assert.equal((await send(request, body)).error?.code, 503, request);
 });
+
+test("with searchWords, q finds the items that have all of its words", async (t) => {
+  const { add, ok } = await shopFor(t);
+  await add("Hoodie - M / Red", { quantity: 1, sku: "HD-7" });
+  for (const name of ["Hoodie - M / Blue", "Red cap"]) await add(name, { quantity: 1 });
+  const names = async (query: string): Promise<readonly string[]> =>
+    (await ok(`GET /stocks?${query}`)).map(({ name }: { name: string }) => name);
+  for (const query of ["q=hoodie+red", "q=RED++hood&sort=name", "q=red+hd-7&searchSkus=true"]) {
+    assert.deepEqual(await names(`${query}&searchWords=true`), ["Hoodie - M / Red"]);
+    assert.deepEqual(await names(query), []);
+  }
+});
