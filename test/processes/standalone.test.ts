@@ -94,7 +94,12 @@ test("a standalone market serves TLS, answers subcommands, and can be restored f
     (await callOverHttps(`${market.url}/orders`, { ...request, body: JSON.stringify(oneMugOrder) })).status,
     200,
   );
-  assert.match((await market.run("export", "orders")).stdout, /Mug/);
+  const exported = await market.run("export", "orders", "--from", "2020-01-01", "--to", "2099-12-31");
+  assert.match(exported.stdout, /Mug/);
+  assert.doesNotMatch(exported.stderr, /--from/);
+  const reversed = await market.run("export", "taxes", "--from", "2027-01-01", "--to", "2026-12-31");
+  assert.match(reversed.stderr, /--from 2027-01-01 is not before --to 2026-12-31/);
+  assert.equal(reversed.code, 0);
   await market.stop();
 
   // `--auto-restore` waits until the archive has been unchanged for 75 s, to be sure that the old market has stopped.

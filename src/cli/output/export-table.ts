@@ -37,13 +37,19 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
   if (format !== "csv" && (name === "payments" || name === "taxes" || timeZone !== undefined))
     throw usageFailure("Payments, taxes and --time-zone need CSV. Leave out --format.");
   const zone = parseTimeZoneFlag(timeZone);
+  const since = from === undefined ? undefined : parseTimeFlag("from", from, zone);
+  const until = to === undefined ? undefined : parseTimeFlag("to", to, zone);
+  if (since && until && since >= until)
+    process.stderr.write(
+      `Warning: --from ${from} is not before --to ${to}, so the export has no rows. Check both dates.\n`,
+    );
   const query = new URLSearchParams({
     format,
     ...(decimal !== undefined && { decimal }),
     ...(timeZone !== undefined && { timeZone }),
     ...(raw && { raw: "true" }),
-    ...(from !== undefined && { since: parseTimeFlag("from", from, zone) }),
-    ...(to !== undefined && { until: parseTimeFlag("to", to, zone) }),
+    ...(since && { since }),
+    ...(until && { until }),
   });
   const response = await requestAsOperator(data, `${apiPathByTable.get(name)}${query}`);
   if (!response.ok || response.body === null)
