@@ -162,8 +162,14 @@ test("a concurrent webhook keeps its refused orders through a restart and a rest
     (await market.run("webhook", "list")).stdout,
     new RegExp(`${first} fails since .*: status 422`),
   );
+  // Every undelivered change fails, or waits behind a failing one.
+  await eventually("a lag", async () => ((await client.webhooks())[0]?.behindSeconds ?? 0) > 0);
   const { stdout } = await market.run("doctor");
-  for (const part of [`${first} \\(status 422\\)`, `webhook skip ${id} ${first}`, `${id} is \\d+ s behind`])
+  for (const part of [
+    `${first} \\(status 422\\)`,
+    `webhook skip ${id} ${first}`,
+    `${id} is [1-9]\\d* s behind`,
+  ])
     assert.match(stdout, new RegExp(part));
 
   await market.stop();
@@ -181,7 +187,6 @@ test("a concurrent webhook keeps its refused orders through a restart and a rest
   await market.up();
   assert.deepEqual(await failing(), changes);
   await order();
-  await eventually("a lag", async () => ((await client.webhooks())[0]?.behindSeconds ?? 0) > 0);
   assert.partialDeepStrictEqual(JSON.parse((await market.run("doctor", "--json")).stdout), {
     findings: [{ title: `Offers would expire before they reach webhook ${id}` }],
     webhooks: [{ id, status: "failed", failing: [{ change: first, error: "status 422" }] }],

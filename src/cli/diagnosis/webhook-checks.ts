@@ -93,7 +93,8 @@ function checkOffers(webhook: WebhookFacts, offerSeconds: readonly number[]): Pr
   return warning(
     `Offers would expire before they reach webhook ${webhook.id}`,
     `It is ${lag} s behind, and the shortest offer of a waiting list lasts ${Math.min(...expiring)} s.`,
-    "Pause the offers until it has caught up (docs/waiting-lists.md), or give them their own webhook: `bazaar webhook add URL --types hold.offered --concurrency 64`.",
+    (webhook.failing?.length ? "Failing changes count as lag, so retry or skip them first.\n" : "") +
+      "Pause the offers until it has caught up (docs/waiting-lists.md), or give them their own webhook: `bazaar webhook add URL --types hold.offered --concurrency 64`.",
   );
 }
 

@@ -83,7 +83,7 @@ export async function countDropped(
 
 /**
  * Returns the age of the oldest change that a webhook lacks, in seconds, or undefined if no replica answers.
- * With concurrency, failing changes and those behind them do not count. `now` has the market's position.
+ * Failing changes count too. `now` has the market's position.
  */
 export async function secondsBehind(
   source: FeedSource,
@@ -91,10 +91,7 @@ export async function secondsBehind(
   now: { readonly position: Position; readonly at: number },
 ): Promise<number | undefined> {
   const [{ next, pending }, { options = {} }] = [progressOf(webhook), webhook];
-  const oldest = pending.find(
-    ({ failure, isHeldUp }) => options.concurrency === undefined || !(failure || isHeldUp),
-  );
-  const first = oldest?.place ?? next;
+  const first = pending[0]?.place ?? next;
   let last: RenderedChange | undefined;
   const isComplete = await scanFeed(
     source,

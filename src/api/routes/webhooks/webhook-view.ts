@@ -86,7 +86,7 @@ export const failureFields = {
   ),
 };
 const behindSeconds = describe(
-  "In the list: the age of the oldest change that has not been delivered. With `concurrency`, failing changes and those behind them do not count.",
+  "In the list: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped.",
   integer,
 );
 export const overlapEndsAt = describe(
