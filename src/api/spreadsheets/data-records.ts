@@ -18,7 +18,7 @@ export type PausableIterable<Element> = Iterable<Element | typeof yieldPoint>;
 export function* dataRecords(
   bytes: Uint8Array,
   encoding: TextEncoding,
-  { separator, line, headings }: HeadingRow,
+  { separator, line, headings, omittedLines }: HeadingRow,
 ): PausableIterable<TableRecord> {
   let characters = 0;
   for (const record of readRecords(decodeText(bytes, encoding), separator, parseBlankRunOrRecord)) {
@@ -27,7 +27,7 @@ export function* dataRecords(
       characters = 0;
       yield yieldPoint;
     }
-    if (record.line <= line) continue;
+    if (record.line <= line || omittedLines?.has(record.line)) continue;
     const cells = record.cells.map((cell) => cell.trim());
     if (!record.isUnclosed && (isBlank(cells) || repeatsHeadings(cells, headings))) continue;
     yield { ...record, cells };

@@ -35,6 +35,9 @@ interface ReadContext {
   readonly reader: Pick<ShopRowConverter, "read" | "columnIndexesRead">;
   readonly notes: WarningCollector;
   readonly skipUnknown: boolean;
+  /** Says why a row is skipped without being read, if it is. */
+  readonly skip: ((cells: readonly string[]) => string | undefined) | undefined;
+  readonly label: ((cells: readonly string[]) => Pick<ItemFileRow, "bin" | "labels">) | undefined;
 }
 
 const totalRowNamePattern =
@@ -68,14 +71,14 @@ export function* readRows(
     }
     sums.priceMinor += priceMinor ?? 0;
     sums.quantity += quantity ?? 0;
-    yield row;
+    yield reading.label ? { ...row, ...reading.label(record.cells) } : row;
   }
 }
 
 /** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
 function readRecord(
   record: TableRecord,
-  { header, format, reader, notes, skipUnknown }: ReadContext,
+  { header, format, reader, notes, skipUnknown, skip }: ReadContext,
 ): ItemFileRow | SkippedRow | string | undefined {
   const { line, cells } = record;
   const malformed = recordProblem(record, header);
@@ -84,7 +87,7 @@ function readRecord(
   if (copy !== undefined) return copy.problem;
   const note = (sentence: string): void => notes.add(line, sentence);
   const given = cellsByColumn(cells, header);
-  const own = reader.read(cells, given, note);
+  const own = skip?.(cells) ?? reader.read(cells, given, note);
   if (typeof own === "string") {
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
@@ -100,6 +103,8 @@ function readRecord(
   if (typeof row === "object" && formerSku !== "" && !exceedsNameLength(formerSku))
     return { ...row, formerSku };
   if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
+  if (skip)
+    return "The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.";
   return "The row has neither a name nor a sku. Add one, or delete the row.";
 }
 

@@ -5,6 +5,7 @@ import { decodeText, detectEncoding, type TextEncoding } from "./cells/text-enco
 import { listHeadings } from "./columns/column-choice.ts";
 import type { HeadingRow } from "./heading-row.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
+import type { SheetText } from "./xlsx/workbook-sheets.ts";
 
 /** The text encoding and sheet that the user has chosen. Whatever is not given is detected from the file. */
 export interface TableOptions {
@@ -27,8 +28,17 @@ export interface FoundTable<Header = HeadingRow> {
   readonly encoding: TextEncoding;
   readonly header: Header;
   /** The sheet that was read, if the file is a workbook. `others` lists the unread sheets that have any content. */
-  readonly sheet?: { readonly name: string; readonly others: readonly string[] };
+  readonly sheet?: {
+    readonly name: string;
+    readonly others: readonly string[];
+    readonly hiddenLines: ReadonlySet<number>;
+  };
 }
+
+export const withoutHiddenRows = <Header extends HeadingRow>(
+  table: FoundTable<Header>,
+): FoundTable<Header> =>
+  table.sheet ? { ...table, header: { ...table.header, omittedLines: table.sheet.hiddenLines } } : table;
 
 export const unreadSheetWarnings = ({ sheet }: FoundTable): string[] =>
   sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
@@ -72,10 +82,10 @@ async function findSheet<Header extends HeadingRow>(
   if ("problem" in all) return all;
   const sheets = all.filter(({ bytes }) => bytes.length > 0);
   const names = sheets.map(({ name }) => name);
-  const tables: { readonly name: string; readonly table: FoundTable<Header> | FileProblem }[] = [];
-  for (const { name, bytes } of sheets) {
+  const tables: (SheetText & { readonly table: FoundTable<Header> | FileProblem })[] = [];
+  for (const { name, bytes, hiddenLines } of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== name.toLowerCase()) continue;
-    tables.push({ name, table: findTableInText(bytes, utf8Encoding, kind, true) });
+    tables.push({ name, bytes, hiddenLines, table: findTableInText(bytes, utf8Encoding, kind, true) });
     await pause();
   }
   const most = Math.max(...tables.map(({ table }) => score(table)));
@@ -86,7 +96,7 @@ async function findSheet<Header extends HeadingRow>(
     return { problem: `--sheet names no sheet that has content. Choose one of ${listHeadings(names)}.` };
   if (best.length > 1 && most > 0 && kind.severalSheetsProblem)
     return { problem: kind.severalSheetsProblem(best.map(({ name }) => name)) };
-  const { name, table } = first;
+  const { name, table, hiddenLines } = first;
   const others = options.sheet === undefined ? names.filter((other) => other !== name) : [];
-  return "problem" in table ? table : { ...table, sheet: { name, others } };
+  return "problem" in table ? table : { ...table, sheet: { name, others, hiddenLines } };
 }

@@ -9,6 +9,8 @@ export interface HeadingRow {
   readonly headings: readonly string[];
   /** Whether the table is a workbook's sheet, in which a cell's text cannot shift the cells after it. */
   readonly isSheet: boolean;
+  /** The lines below the headings that are no part of the table. */
+  readonly omittedLines?: ReadonlySet<number>;
 }
 
 /** Whether the row repeats the headings, as it does if several pages were pasted together. */

@@ -8,7 +8,7 @@
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
+import { type Doubt, type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
 import type { DecimalMark } from "./cells/numbers.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { findAccentedWord } from "./cells/text-encoding.ts";
@@ -25,16 +25,25 @@ import { dataRecords, type PausableIterable, visitRecords, yieldPoint } from "./
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
-import { findTable, type TableOptions, unreadSheetWarnings } from "./found-table.ts";
+import {
+  type FoundTable,
+  findTable,
+  type TableOptions,
+  unreadSheetWarnings,
+  withoutHiddenRows,
+} from "./found-table.ts";
 import { GenericRowConverter } from "./generic-rows.ts";
 import { deliveryHeaderProblem, headerProblem } from "./header-problem.ts";
+import { findImportDoubts } from "./import-doubts.ts";
 import { toStoredName } from "./item-names.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRowConverter } from "./shop-rows.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
-import { itemTables, type TableHeader } from "./table-header.ts";
+import { type Answers, unanswered } from "./stock-doubts.ts";
+import { createRowLabeler, createRowSkipper } from "./stock-rows.ts";
+import { isStockJob, itemTables, type TableHeader, type TablePurpose } from "./table-header.ts";
 
-export interface ItemFileOptions extends TableOptions {
+export interface ItemFileOptions extends TableOptions, TablePurpose {
   /** The market's currency. */
   readonly currency: string;
   /** The columns that the user has chosen. The others are detected from the headings. */
@@ -52,8 +61,9 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
   readonly requireLocation?: boolean;
-  /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
-  readonly isDelivery?: boolean;
+  /** Set if the file's quantities replace the stock of existing items. */
+  readonly setStock?: boolean;
+  readonly answers?: Answers;
   /** Yields rows with invalid values too, because only the market knows whether they are skipped. */
   readonly skipUnknown?: boolean;
   /**
@@ -96,6 +106,8 @@ export interface ItemFile {
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
   readonly doubts: readonly string[];
+  /** The unanswered doubts that `openItemFile` has about the job, the quantity's column and hidden rows. */
+  readonly questions: readonly Doubt[];
   /** Collects warnings while the rows are read. */
   readonly notes: WarningCollector;
   /**
@@ -121,15 +133,41 @@ export async function openItemFile(
   options: ItemFileOptions,
   pause: () => Promise<void>,
 ): Promise<ItemFile | FileProblem> {
-  const { currency, decimals, hasLocations = false, skipUnknown = false, isDelivery = false } = options;
+  const { currency, answers, isDelivery = false } = options;
   const chosen: UserColumnMapping = options.namedColumns ?? new Map();
   const namedColumns = isDelivery ? withOnlyDeliveryColumns(chosen) : chosen;
-  const table = await findTable(file, itemTables(currency, namedColumns, isDelivery), options, pause);
+  const table = await findTable(file, itemTables(currency, namedColumns, options), options, pause);
   if ("problem" in table) return table;
   if (options.lacksShipping && table.header.shop && table.header.columns.has("requiresShipping")) {
     const others = new Map(namedColumns).set("requiresShipping", "");
     return await openItemFile(file, { ...options, namedColumns: others }, pause);
   }
+  const shown = answers?.get("hidden") === "skip" ? withoutHiddenRows(table) : table;
+  const opened = await readItemTable(shown, { ...options, namedColumns }, pause);
+  if ("problem" in opened) return opened;
+  return Object.assign(opened, {
+    questions: unanswered(await findImportDoubts(shown, options, pause), answers),
+  });
+}
+
+/** Prepares the rows of a table for reading, by the columns that its header has chosen. */
+export async function readItemTable(
+  table: FoundTable<TableHeader>,
+  options: ItemFileOptions & { readonly namedColumns: UserColumnMapping },
+  pause: () => Promise<void>,
+): Promise<ItemFile | FileProblem> {
+  const {
+    currency,
+    decimals,
+    namedColumns,
+    hasLocations = false,
+    skipUnknown = false,
+    isDelivery = false,
+  } = options;
+  const isStock = isStockJob(options);
+  const changesStock = isStock || isDelivery || options.setStock === true;
+  // The caller adds up the rows of an item, so each stands alone.
+  const isTallied = isDelivery || (isStock && table.header.shop === undefined);
   const { bytes, encoding, sheet } = table;
   const records = (): PausableIterable<TableRecord> => {
     const all = dataRecords(bytes, encoding, table.header);
@@ -143,12 +181,12 @@ export async function openItemFile(
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
   const header =
-    mayBeShelves && (isDelivery || !(await hasRepeatedItems(records(), table.header, pause)))
-      ? dropLocationColumn(table.header)
+    mayBeShelves && (isTallied || !(await hasRepeatedItems(records(), table.header, pause)))
+      ? dropLocationColumn(table.header, changesStock)
       : table.header;
   const wrong =
     headerProblem(header, currency, namedColumns) ??
-    (isDelivery ? deliveryHeaderProblem(header, namedColumns) : undefined) ??
+    (isDelivery && !isStock ? deliveryHeaderProblem(header, namedColumns) : undefined) ??
     locationProblem(header, options);
   if (wrong !== undefined) return { ...wrong, headings: headingsToOffer(header.headings) };
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
@@ -162,7 +200,7 @@ export async function openItemFile(
   const yesNoColumns = new YesNoColumnDetector(headings, restrictions, header.shop !== undefined);
   const plainRows = new GenericRowConverter(header);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
-  const shop = header.shop ?? (isDelivery ? undefined : plainRows.toShopFormat());
+  const shop = header.shop ?? (isTallied ? undefined : plainRows.toShopFormat());
   const shopRows = shop && new ShopRowConverter(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
@@ -172,14 +210,22 @@ export async function openItemFile(
   const format = {
     ...{ currency, decimals, mark, location: options.location ?? defaultLocation },
     ...{
-      hasNegativeStocks: !isDelivery && !header.columns.has("exported"),
-      requiresNumbers: isDelivery,
+      hasNegativeStocks: !isTallied && !header.columns.has("exported"),
+      requiresNumbers: isTallied,
       roundsPrices: shop?.format.roundsPrices === true,
     },
   };
   const notes = new WarningCollector();
-  const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes, skipUnknown });
-  const rows = header.columns.has("location") && !isDelivery ? await mergeLocationRows(read, pause) : read;
+  const read = readRows(records(), {
+    header,
+    format,
+    reader: shopRows ?? plainRows,
+    notes,
+    skipUnknown,
+    skip: isStock && !shop ? createRowSkipper(header) : undefined,
+    label: changesStock && !header.columns.has("exported") ? createRowLabeler(header, currency) : undefined,
+  });
+  const rows = header.columns.has("location") && !isTallied ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([
     ...header.columns.values(),
@@ -197,7 +243,7 @@ export async function openItemFile(
     columns,
     stores,
     meaningAt: quantityMeaningByLocation(header, namedColumns),
-    addsLocations: isLocationMeant || mayBeShelves,
+    addsLocations: !isStock && (isLocationMeant || mayBeShelves),
     ignoredColumns: () => headings.filter((_, i) => isIgnored(i)),
     possibleOptions:
       header.shop || columns.has("exported") || namedColumns.has("options")
@@ -208,10 +254,13 @@ export async function openItemFile(
           ),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     get doubts() {
-      const unread = isDelivery ? [] : yesNoColumns.unread(isIgnored);
+      const unread = isDelivery || isStock ? [] : yesNoColumns.unread(isIgnored);
       const warning = `These yes/no columns were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`;
-      return [...unreadSheetWarnings(table), ...header.doubts, ...(unread.length > 0 ? [warning] : [])];
+      // If the stock changes, `questions` names rival quantities, with their totals.
+      const others = header.doubts.filter((doubt) => !changesStock || doubt !== header.quantityDoubt);
+      return [...unreadSheetWarnings(table), ...others, ...(unread.length > 0 ? [warning] : [])];
     },
+    questions: [],
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
     mayHaveTotals:
@@ -280,11 +329,15 @@ async function hasRepeatedItems(
  * Drops the `Location` column, with a warning, because in many files it names a shelf and not a stock location.
  * Guessing wrong would be costly, since a market's locations can never be removed.
  */
-function dropLocationColumn(header: TableHeader): TableHeader {
+function dropLocationColumn(header: TableHeader, changesStock: boolean): TableHeader {
   const columns = new Map(header.columns);
   const heading = header.headings[columns.get("location") ?? -1];
   columns.delete("location");
-  const doubt = `${JSON.stringify(heading)} was not read, because the market has no locations. To add those that it names, use ${columnFlag("location", heading)}.`;
+  // Units that are counted at a new location would come on top of those that the market has.
+  const advice = changesStock
+    ? ""
+    : ` If it names stores and not shelves, add them with ${columnFlag("location", heading)}.`;
+  const doubt = `${JSON.stringify(heading)} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
   return { ...header, columns, doubts: [...header.doubts, doubt] };
 }
 

@@ -7,6 +7,8 @@ import type { ItemFileRow } from "./columns/item-row.ts";
 /** Bounds the cost of merging. A shop system may have more locations than a market. */
 const notStockedMax = 2_000;
 
+const repeatedQuantity = "has a quantity at the same location";
+
 export class LocationRowMerger {
   /** One merged row per item, with the line number of the item's first row. */
   readonly rows: ItemFileRow[] = [];
@@ -22,10 +24,16 @@ export class LocationRowMerger {
       this.rows.length;
     const before = this.rows[index];
     const joined = before === undefined ? row : mergeRows(before, row);
+    const advice =
+      joined !== repeatedQuantity
+        ? "Correct or delete one of them."
+        : row.source
+          ? "Write all of its units at that location in one row."
+          : "To add up the bins of existing items, use `bazaar count`. Otherwise write all of its units at that location in one row.";
     if (typeof joined === "string")
       return {
         line,
-        problem: `Line ${before?.line} is about the same item, and ${joined}. Correct or delete one of them.`,
+        problem: `Line ${before?.line} is about the same item, and ${joined}. ${advice}`,
       };
     this.rows[index] = joined;
     if (sku !== undefined) this.#rowIndexBySku.set(sku, index);
@@ -49,6 +57,8 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
     notStockedAt,
     variant: _variant,
     otherName: _otherName,
+    bin: _bin,
+    labels: _labels,
     ...values
   } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
@@ -61,8 +71,7 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const isRepeated = stocks.some(({ location }) =>
     first.stocks?.some((known) => foldName(known.location) === foldName(location)),
   );
-  if (isRepeated || (quantity !== undefined && first.quantity !== undefined))
-    return "has a quantity at the same location";
+  if (isRepeated || (quantity !== undefined && first.quantity !== undefined)) return repeatedQuantity;
   if (all.length >= requestLimits.locationsMax) return "has as many locations as a market can have";
   if ((first.notStockedAt?.length ?? 0) >= notStockedMax)
     return `is not stocked at ${notStockedMax} locations`;

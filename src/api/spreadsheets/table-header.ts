@@ -12,6 +12,7 @@ import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-colum
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
+import { isBarcodeHeading, meaningsInStockFile } from "./columns/stock-headings.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
 import { columnFlag, findHeadingIndexes, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { TableKind } from "./found-table.ts";
@@ -30,6 +31,20 @@ export interface TableHeader extends ColumnChoice, HeadingRow {
   readonly namedOption: string | undefined;
 }
 
+/** The indexes of the columns whose quantities are read. */
+export const quantityPlaces = ({ columns, stores }: TableHeader): number[] =>
+  [columns.get("quantity") ?? [], stores.map(({ place }) => place)].flat();
+
+/** What a table is read for. */
+export interface TablePurpose {
+  /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
+  readonly isDelivery?: boolean;
+  /** The job that the user has named. `openStockFile` reads the files of `receive` and `count`. */
+  readonly job?: "edit" | "receive" | "count" | undefined;
+}
+
+export const isStockJob = ({ job }: TablePurpose): boolean => job === "receive" || job === "count";
+
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
 const sampleRowCount = 500;
 
@@ -42,11 +57,14 @@ function findHeader(
   currency: string,
   named: UserColumnMapping,
   isSheet: boolean,
-  isDelivery: boolean,
+  purpose: TablePurpose,
 ): TableHeader | FileProblem {
+  const { isDelivery = false } = purpose;
+  const isStock = isStockJob(purpose);
   const meaningOf = createHeadingRecognizer(currency);
+  const adjust = isStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
   const meaningsOf = (headings: readonly string[]) =>
-    isDelivery ? meaningsInDelivery(headings, headings.map(meaningOf)) : headings.map(meaningOf);
+    adjust?.(headings, headings.map(meaningOf)) ?? headings.map(meaningOf);
   let widest: readonly string[] = [];
   const best = findHeadingRow(start, isSheet, (headings) => {
     if (headings.length > widest.length) widest = headings;
@@ -70,7 +88,8 @@ function findHeader(
   const hasDelivered = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
   const shop = hasDelivered ? undefined : detectShopFormat(headings, named);
   // If the user named a quantity column, the per-location quantity columns are ignored.
-  const stores = named.has("quantity") || hasDelivered ? [] : findLocationColumns(headings, shop);
+  const stores =
+    named.has("quantity") || (hasDelivered && !isStock) ? [] : findLocationColumns(headings, shop);
   const meanings = meaningsOf(headings);
   for (const { place } of stores) meanings[place] = undefined;
   const optionPlace = shop ? undefined : findBareOptionColumn({ headings, meanings, rows }, named);
@@ -80,11 +99,18 @@ function findHeader(
     others.delete("options");
     meanings[optionPlace] = undefined;
   }
-  const choice = chooseColumns({ headings, meanings, rows }, others, shop && knownColumnIndexes(shop, named));
+  const known = shop && knownColumnIndexes(shop, named);
+  let choice = chooseColumns({ headings, meanings, rows }, others, known);
+  if (typeof choice === "string" && isStock) {
+    // A barcode beside an item number is only a label, which must not name another item.
+    const rest = meanings.map((meaning, i) => (isBarcodeHeading(headings[i] ?? "") ? undefined : meaning));
+    choice = chooseColumns({ headings, meanings: rest, rows }, others, known);
+  }
   if (typeof choice === "string") return { line, problem: choice, headings: headingsToOffer(headings) };
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
-  const restrictions = isDelivery || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
+  const restrictions =
+    isDelivery || isStock || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
   return { ...best, ...choice, stores, shop, restrictions, namedOption };
 }
 
@@ -95,9 +121,9 @@ function findHeader(
 export const itemTables = (
   currency: string,
   named: UserColumnMapping,
-  isDelivery = false,
+  purpose: TablePurpose = {},
 ): TableKind<TableHeader> => ({
-  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, isDelivery),
+  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, purpose),
   score: ({ shop, columns, stores }) => (shop === undefined ? Math.min(2, columns.size + stores.length) : 3),
   severalSheetsProblem: (names) =>
     `Several sheets may have the items: ${listHeadings(names)}. Choose one, as in --sheet ${JSON.stringify(names[0])}.`,

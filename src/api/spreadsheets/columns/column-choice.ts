@@ -39,6 +39,8 @@ export interface ColumnChoice {
   }[];
   /** Warnings about ignored headings that the user may have meant to import. */
   readonly doubts: readonly string[];
+  /** The one of `doubts` that names a second heading for the quantity. */
+  readonly quantityDoubt: string | undefined;
 }
 
 /**
@@ -69,6 +71,7 @@ export function chooseColumns(
   const idPlace = findProductIdColumn(table);
   const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
   const doubts: string[] = [];
+  let quantityDoubt: string | undefined;
   const copies: ColumnChoice["copies"][number][] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
     if (named.has(column) || known.has(column)) continue;
@@ -114,6 +117,7 @@ export function chooseColumns(
       doubts.push(
         `${JSON.stringify(headings[chosen])} was read. ${ambiguousColumnMessage(column, [chosen, rival], headings)}`,
       );
+    if (rival !== undefined && column === "quantity") quantityDoubt = doubts.at(-1);
   }
   const quantity = named.has("quantity") ? undefined : columns.get("quantity");
   const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
@@ -124,6 +128,7 @@ export function chooseColumns(
   return {
     columns,
     doubts,
+    quantityDoubt,
     copies,
     ...(idPlace !== undefined && { idPlace }),
     mayBeYesNo: quantity !== undefined && classifyYesNoColumn(quantity, table) === "perhaps",

@@ -3,12 +3,15 @@ import { type HeadingMeaning, headingKey } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 import type { UserColumnMapping } from "./user-column-mapping.ts";
 
-const amount = "(?:qty|quantity|units|pcs|menge|anzahl|stück|qté|quantité|cantidad|unidades|quantità|aantal)";
+export const amountWords =
+  "(?:qty|quantity|units|pcs|menge|anzahl|stück|qté|quantité|cantidad|unidades|quantità|aantal)";
 const arrived =
   "(?:received|rcvd|recd|delivered|shipped|geliefert|erhalten|wareneingang|zugang|reçu|livré|recibid|entregad|ricevut|ontvangen|geleverd)[aeo]?s?";
-const deliveredPattern = new RegExp(`^(?:${amount}?${arrived}${amount}?|(?:delivery|liefer)${amount})$`);
+const deliveredPattern = new RegExp(
+  `^(?:${amountWords}?${arrived}${amountWords}?|(?:delivery|liefer)${amountWords})$`,
+);
 const bareArrivalPattern = new RegExp(`^${arrived}$`);
-const plainAmountPattern = new RegExp(`^(?:total|item|numberof|noof)?(?:${amount}|quantidade|antal)$`);
+const plainAmountPattern = new RegExp(`^(?:total|item|numberof|noof)?(?:${amountWords}|quantidade|antal)$`);
 
 /** Whether a heading, such as `Qty Received`, says that its units have arrived. */
 export const isDeliveredHeading = (heading: string): boolean => deliveredPattern.test(headingKey(heading));

@@ -17,6 +17,8 @@ export interface SheetText {
   readonly name: string;
   /** The sheet's text in UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
   readonly bytes: Uint8Array<ArrayBuffer>;
+  /** The rows with content that a filter or the user has hidden. The thread's heap limit bounds their number. */
+  readonly hiddenLines: ReadonlySet<number>;
 }
 
 export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
@@ -26,9 +28,10 @@ export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetT
     const writer = new SheetWriter();
     const sheets: SheetText[] = [];
     for (const [path, name] of contents.sheets) {
-      if (!(await archive.read(path, sheetCellVisitor(contents, writer))))
+      const hiddenLines = new Set<number>();
+      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hiddenLines))))
         throw new Error(`${path} is missing`);
-      sheets.push({ name, bytes: writer.endSheet() });
+      sheets.push({ name, bytes: writer.endSheet(), hiddenLines });
     }
     return sheets;
   } catch (error) {
@@ -44,17 +47,27 @@ interface StoredCell {
   isFormula: boolean;
 }
 
-function sheetCellVisitor(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
+function sheetCellVisitor(
+  contents: WorkbookContents,
+  writer: SheetWriter,
+  hiddenLines: Set<number>,
+): XmlVisitor {
   let [row, column] = [0, 0];
+  let isHidden = false;
   let cell: StoredCell = { type: "n", style: 0, isFormula: false };
-  const values = elementValueVisitor("c", (value) =>
-    writer.write(row, column, cellText(value.trim(), cell, contents).trim()),
-  );
+  const values = elementValueVisitor("c", (value) => {
+    const text = cellText(value.trim(), cell, contents).trim();
+    writer.write(row, column, text);
+    if (isHidden && text !== "") hiddenLines.add(row);
+  });
   return {
     ...values,
     open(name, attribute) {
       values.open(name, attribute);
-      if (name === "row") [row, column] = [Number(attribute("r") ?? row + 1), 0];
+      if (name === "row") {
+        [row, column] = [Number(attribute("r") ?? row + 1), 0];
+        isHidden = ["1", "true"].includes(attribute("hidden") ?? "");
+      }
       if (name === "f") cell.isFormula = true;
       if (name !== "c") return;
       const [, letters = "", digits = row] = /^([A-Z]+)(\d+)$/.exec(attribute("r") ?? "") ?? [];

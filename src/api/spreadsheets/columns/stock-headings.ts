@@ -1,0 +1,97 @@
+/**
+ * The words in the headings of delivery notes and count sheets. A word may rule a column out as the quantity, or raise
+ * a question. It never decides between two columns that could both be the quantity.
+ */
+import { amountWords, isDeliveredHeading } from "./delivery-columns.ts";
+import { type HeadingMeaning, headingKey, normalizeHeading } from "./heading-meaning.ts";
+import { parseLocationHeading } from "./store-columns.ts";
+
+type HeadingTest = (heading: string) => boolean;
+
+/** Tests whether one of the patterns matches whole words of a heading. */
+function containing(...patterns: readonly string[]): HeadingTest {
+  const pattern = new RegExp(`(?:^| )(?:${patterns.join("|")})(?: |$)`);
+  return (heading) => pattern.test(normalizeHeading(heading.slice(0, 100)));
+}
+
+/** Tests whether one of the patterns matches all of a heading's `headingKey`. */
+function consistingOf(...patterns: readonly string[]): HeadingTest {
+  const pattern = new RegExp(`^(?:${patterns.join("|")})$`);
+  return (heading) => pattern.test(headingKey(heading.replace(/@.*/s, "").replace(/#|n°/i, " no ")));
+}
+
+const numberWords = "(?:no|nr|num|number|nummer|id|code|ref)";
+const sentWords =
+  "(?:ship|shp|shipment|del|deliv|rec|receive|receipt|sent|supplied|d[ie]spatch(?:ed)?|packed)";
+
+const saysSent = consistingOf(sentWords + amountWords, amountWords + sentWords, "supplied|d[ie]spatched");
+export const saysDelivered: HeadingTest = (heading) => isDeliveredHeading(heading) || saysSent(heading);
+export const saysCounted = consistingOf(
+  `(?:physical|actual|stock|cycle|new|first|second|final|${amountWords})?(?:re)?count(?:ed)?${amountWords}?\\d?`,
+  `physical${amountWords}?|stocktake|gezählt|zählmenge|istbestand|inventur(?:menge|bestand)?|conteo|compté|geteld`,
+);
+export const saysStock = containing(
+  "(?:in)?stock|[oi]n ?hand|soh|qoh|inventory|available|\\S*bestand|lager|existencias|giacenza|voorraad|estoque",
+);
+
+export const isPriceHeading = containing(
+  "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço",
+);
+/** Whether a heading may stand above units as well as above the price of those units. */
+export const isAmountHeading = containing(
+  "amount|amt|(?:sub)?total[e]?|sum|net|gross|ext|extended|extension|summe|gesamt|netto|brutto|totaal",
+);
+const isOtherMeasure = containing(
+  "value|\\S*wert|\\S*betrag|montant|importe|tax|vat|gst|mw ?st|tva|iva|disc|discount|rabatt",
+  "weight|grams|\\S*gewicht|poids|date|\\S*datum|expiry|read only|not editable",
+);
+const isSerialNumber = consistingOf(
+  `(?:po|order)?(?:line|ln|row|pos|position|seq|po|lot|batch|serial|hsn?)(?:item)?${numberWords}?|no|nr|id|sn`,
+  `(?:s|sl|sr|lfd|(?:purchase|sales)?order|invoice|delivery|tracking|tag|bestell|auftrags)${numberWords}`,
+);
+export const isBarcodeHeading = containing("bar ?code|(?:ean|gtin|upc|isbn)\\d*|strichcode|barres|barras");
+export const isCodeHeading = consistingOf(
+  `(?:supplier|vendor|customer|your|our)?(?:sku|(?:item|product|article|part)?(?:code|ref)|(?:item|product|article|part|stock|inventory)${numberWords})`,
+);
+const isBinHeading = consistingOf(
+  `(?:storage|stock)?(?:bin|shelf|rack|aisle|slot|bay|zone|area|location|loc){1,2}(?:name|${numberWords})?`,
+  "lagerplatz|stellplatz|(?:lager)?fach|regal|emplacement|ubicación",
+);
+export const isSiteHeading = consistingOf(
+  `(?:warehouse|store|site|branch|depot|outlet|filiale|standort|lagerort|almacén|entrepôt)(?:name|${numberWords})?`,
+);
+export const isPlaceHeading: HeadingTest = (heading) => isBinHeading(heading) || isSiteHeading(heading);
+
+const saysQuantity = containing("qty|quantity");
+const saysUnits = containing(amountWords);
+
+/** Whether a heading says that its numbers are not units. */
+export const isRuledOut: HeadingTest = (heading) =>
+  !saysQuantity(heading) &&
+  [isPriceHeading, isOtherMeasure, isSerialNumber, isBarcodeHeading, isCodeHeading].some((is) => is(heading));
+
+export const suggestsUnits: HeadingTest = (heading) =>
+  [saysUnits, saysDelivered, saysCounted, saysStock].some((says) => says(heading)) &&
+  !isRuledOut(heading) &&
+  !isBinHeading(heading);
+
+/**
+ * Gives at most one column the meaning `quantity`. That is enough to find the table, whose rows then decide which
+ * column is read. If no column names the items, their description does.
+ */
+export function meaningsInStockFile(
+  headings: readonly string[],
+  meanings: readonly (HeadingMeaning | undefined)[],
+): (HeadingMeaning | undefined)[] {
+  const known = meanings.findIndex((meaning) => meaning?.column === "quantity");
+  const quantity =
+    known >= 0 || headings.some(parseLocationHeading)
+      ? known
+      : headings.findIndex((heading, i) => meanings[i] === undefined && suggestsUnits(heading));
+  const hasItems = meanings.some((meaning) => ["name", "sku", "product"].includes(meaning?.column ?? ""));
+  return meanings.map((meaning, i) => {
+    if (i === quantity) return { column: "quantity", match: "words" };
+    if (meaning?.column === "title" && !hasItems) return { ...meaning, column: "name" };
+    return meaning?.column === "quantity" ? undefined : meaning;
+  });
+}

@@ -1,0 +1,47 @@
+/** Collects the doubts about a file of items, whose columns are chosen by their headings alone. */
+import type { Doubt } from "./cells/file-problem.ts";
+import type { DecimalMark } from "./cells/numbers.ts";
+import { saysCounted, saysDelivered } from "./columns/stock-headings.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import type { FoundTable } from "./found-table.ts";
+import { compareCandidates, findCandidatePlaces } from "./quantity-candidates.ts";
+import { areRivals, hiddenDoubt, isExport, jobDoubt, quantityDoubt } from "./stock-doubts.ts";
+import { quantityPlaces, type TableHeader } from "./table-header.ts";
+
+interface ImportOptions {
+  readonly currency: string;
+  readonly namedColumns?: UserColumnMapping;
+  readonly decimalMark?: DecimalMark;
+  readonly isDelivery?: boolean;
+  readonly setStock?: boolean;
+}
+
+export async function findImportDoubts(
+  table: FoundTable<TableHeader>,
+  options: ImportOptions,
+  pause: () => Promise<void>,
+): Promise<(Doubt | undefined)[]> {
+  const { header } = table;
+  const own = quantityPlaces(header);
+  const job = options.isDelivery ? "receive" : options.setStock && own.length > 0 ? "count" : "edit";
+  if (job === "edit") return [hiddenDoubt(job, table, []), jobDoubt(job, header, header.headings)];
+  // An export has many numbers of its own. Only a column that somebody has added to it is a rival.
+  const added = header.headings.flatMap((heading, i) =>
+    !own.includes(i) && (saysCounted(heading) || saysDelivered(heading)) ? [[i]] : [],
+  );
+  const places = options.namedColumns?.has("quantity")
+    ? [own]
+    : isExport(header)
+      ? [own, ...added]
+      : await findCandidatePlaces(table, options.currency, pause);
+  const needsTotals = places.length > 1 || Boolean(table.sheet?.hiddenLines.size);
+  const candidates = needsTotals ? await compareCandidates(table, places, options, pause) : [];
+  const rivals = areRivals(job, header, candidates);
+  const read = (rivals ? own : places.flat()).map((i) => header.headings[i] ?? "");
+  return [
+    hiddenDoubt(job, table, candidates.slice(0, 1)),
+    rivals ? quantityDoubt(job, header, candidates) : undefined,
+    // `deliveryHeaderProblem` has refused a delivery that looks like a count.
+    job === "count" ? jobDoubt(job, header, read) : undefined,
+  ];
+}

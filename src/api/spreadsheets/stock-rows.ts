@@ -1,0 +1,84 @@
+/** Tells the items' rows of a delivery note or count sheet from its totals and remarks, and reads their bins and labels. */
+import { foldName } from "../../market/values/names.ts";
+import { cellText } from "./cells/cell-text.ts";
+import { readInteger } from "./cells/numbers.ts";
+import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
+import { type ItemFileRow, textCharactersMax } from "./columns/item-row.ts";
+import { isCodeHeading, isPlaceHeading } from "./columns/stock-headings.ts";
+import { quantityPlaces, type TableHeader } from "./table-header.ts";
+
+type Cells = readonly string[];
+
+/** Bounds the work for each row. Further columns of bins or labels are not read. */
+const columnsMax = 8;
+
+const totalPattern =
+  /^(?:grand |sub[ -]?|zwischen|gesamt)?(?:total|sum|summe|gesamt|somme|suma|totale|totaal)s?(?: (?:qty|quantity|units|items))? ?:?$/i;
+
+const itemText = (cells: Cells, { columns }: TableHeader): string =>
+  (["sku", "name", "product"] as const).map((column) => cells[columns.get(column) ?? -1]).find(Boolean) ?? "";
+
+/** Whether a row is about an item. In a shop's export, a variant's row may have neither a name nor a sku. */
+export function namesItem(cells: Cells, header: TableHeader): boolean {
+  const item = itemText(cells, header);
+  return header.shop !== undefined || (item !== "" && !totalPattern.test(item));
+}
+
+/** Returns a function that reads a row's bin and labels. The sku is the first label, and the name the next. */
+export function createRowLabeler(
+  header: TableHeader,
+  currency: string,
+): (cells: Cells) => Pick<ItemFileRow, "bin" | "labels"> {
+  const { headings, columns } = header;
+  const meaningOf = createHeadingRecognizer(currency);
+  const taken = [columns.get("location"), ...quantityPlaces(header)];
+  const where = (test: (heading: string, place: number) => boolean): number[] =>
+    headings.flatMap((heading, i) => (!taken.includes(i) && test(heading, i) ? i : [])).slice(0, columnsMax);
+  const bins = where(isPlaceHeading);
+  const others = where(
+    (heading) =>
+      ["sku", "name", "title"].includes(meaningOf(heading)?.column ?? "") || isCodeHeading(heading),
+  );
+  const names = [...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], others].flat())];
+  return (cells) => {
+    const text = (i: number): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
+    const bin = foldName(bins.map(text).join(" ")).trim();
+    // A shop's titles name products, and not their variants.
+    const filled = header.shop ? [] : names.filter((i) => cells[i]);
+    return {
+      ...(bin !== "" && { bin }),
+      labels: filled.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
+    };
+  };
+}
+
+/**
+ * Returns a function that must see every row in order, and says why a row is skipped, if it is. A row with units is
+ * skipped only if they are the sum of the rows above: of all, of those since the last total, or of the last item's.
+ */
+export function createRowSkipper(header: TableHeader): (cells: Cells) => string | undefined {
+  const places = quantityPlaces(header);
+  let [all, section, ofItem, rows, lastItem] = [0, 0, 0, 0, ""];
+  return (cells) => {
+    const item = itemText(cells, header);
+    if (item === "" && !places.some((i) => /\p{N}/u.test(cells[i] ?? "")))
+      return "it has neither an item nor a quantity";
+    const units = places.reduce((sum, i) => sum + (readInteger(cells[i] ?? "") ?? 0), 0);
+    const isTotal =
+      item === ""
+        ? cells.some((cell) => totalPattern.test(cell)) ||
+          (rows > 1 && cells.every((cell, i) => cell === "" || places.includes(i)))
+        : // Spreadsheets name an item's subtotal as in `MUG-1 Total`.
+          totalPattern.test(item.replace(`${lastItem} `, ""));
+    if (isTotal && [all, section, ofItem].includes(units)) {
+      section = 0;
+      return "it is the sum of rows above";
+    }
+    ofItem = item === lastItem ? ofItem + units : units;
+    all += units;
+    section += units;
+    rows++;
+    lastItem = item;
+    return undefined;
+  };
+}
