@@ -35,7 +35,7 @@ export function headerProblem(
     return {
       line,
       problem:
-        'The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. To replace the stock, use `bazaar count`.',
+        'The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with --set-stock.',
     };
   if (stores.length > requestLimits.locationsMax)
     return {

@@ -167,7 +167,9 @@ test("a string that several cells of a workbook share counts towards the text si
     readSheetTexts(
       buildWorkbook({ Items: sheetXml(Array.from({ length }, () => [['t="s"', "0"]])) }, "", strings),
     );
-  assert.deepEqual(await read(10), [{ name: "Items", bytes: Buffer.from("Tea 🍵!\n".repeat(10)) }]);
+  assert.deepEqual(await read(10), [
+    { name: "Items", hiddenLines: new Set(), bytes: Buffer.from("Tea 🍵!\n".repeat(10)) },
+  ]);
   assert.match(JSON.stringify(await read(11)), /MiB of text/);
 });
 
@@ -187,5 +189,7 @@ test("the XLSX reader does not mistake a blank cell or a formula that was never 
     "<f>X1</f>$&",
   );
   const file = buildWorkbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
-  assert.deepEqual(await readSheetTexts(file), [{ name: "🍵", bytes: Buffer.from(",,#FORMULA!\n") }]);
+  assert.deepEqual(await readSheetTexts(file), [
+    { name: "🍵", hiddenLines: new Set(), bytes: Buffer.from(",,#FORMULA!\n") },
+  ]);
 });
