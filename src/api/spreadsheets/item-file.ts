@@ -222,7 +222,7 @@ export async function readItemTable(
     reader: shopRows ?? plainRows,
     notes,
     skipUnknown,
-    skip: isStock && !shop ? createRowSkipper(header) : undefined,
+    skip: isStock && !shop ? createRowSkipper(header, isDelivery) : undefined,
     label: changesStock && !header.columns.has("exported") ? createRowLabeler(header, currency) : undefined,
   });
   const rows = header.columns.has("location") && !isTallied ? await mergeLocationRows(read, pause) : read;

@@ -115,6 +115,7 @@ const cases: Record<string, readonly Case[]> = {
   "totals and remarks are skipped, and no other units are": [
     ["receive", "SKU,Qty,Note / M,2 / C,3 / Total,5 / ,,Page 1", "M 2; C 3"],
     ["count", "SKU,Count / C,1 / M,2 / M,3 / M Total,5 / ,6", "C 1; M 2; M 3"],
+    ["receive", "SKU,Bin,Qty / M,A,2 / M,B,3 / M,Subtotal,5", "M a 2; M b 3"],
     ["receive", "Name,Qty / Mug,2 / Colgate Total,2", "Mug 2; Colgate Total 2"],
     ["count", "SKU,Bin,Count / M,A,2 / M,B,3 / ,C,5", "M a 2; M b 3; line 4 refused"],
     ["count", "SKU,Count / M,-1", "line 2 refused"],

@@ -56,8 +56,13 @@ export function createRowLabeler(
  * Returns a function that must see every row in order, and says why a row is skipped, if it is. A row with units is
  * skipped only if they are the sum of the rows above: of all, of those since the last total, or of the last item's.
  */
-export function createRowSkipper(header: TableHeader): (cells: Cells) => string | undefined {
+export function createRowSkipper(
+  header: TableHeader,
+  isDelivery: boolean,
+): (cells: Cells) => string | undefined {
   const places = quantityPlaces(header);
+  // A count asks about a bin named `Total`. A delivery adds up all rows of an item.
+  const bin = isDelivery ? header.headings.findLastIndex(isPlaceHeading) : -1;
   let [all, section, ofItem, rows, lastItem] = [0, 0, 0, 0, ""];
   return (cells) => {
     const item = itemText(cells, header);
@@ -69,7 +74,8 @@ export function createRowSkipper(header: TableHeader): (cells: Cells) => string 
         ? cells.some((cell) => totalPattern.test(cell)) ||
           (rows > 1 && cells.every((cell, i) => cell === "" || places.includes(i)))
         : // Spreadsheets name an item's subtotal as in `MUG-1 Total`.
-          totalPattern.test(item.replace(`${lastItem} `, ""));
+          totalPattern.test(item.replace(`${lastItem} `, "")) ||
+          (item === lastItem && totalPattern.test(cells[bin] ?? ""));
     if (isTotal && [all, section, ofItem].includes(units)) {
       section = 0;
       return "it is the sum of rows above";
