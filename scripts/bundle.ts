@@ -42,11 +42,11 @@ const supervisorModule = "src/cli/subcommands/up.ts";
  * Modules that are needed only during startup. `generatePreloadCode` skips them, because preloading them would only waste memory.
  */
 const startupOnlyModules = [
-  "src/cli/recovery/examine-sources.ts",
-  "src/cli/recovery/record-start.ts",
-  "src/cli/recovery/plan-text.ts",
-  "src/cli/recovery/auto-restore.ts",
-  "src/cli/recovery/carry-out.ts",
+  "src/recovery/survey/examine-sources.ts",
+  "src/recovery/carry-out/record-start.ts",
+  "src/recovery/report/plan-text.ts",
+  "src/recovery/carry-out/auto-restore.ts",
+  "src/recovery/carry-out/carry-out.ts",
   "src/processes/frontend/trace/otlp-tracing.ts",
   "src/processes/supervisor/warm-up.ts",
   "src/processes/supervisor/hosts/host-setup.ts",

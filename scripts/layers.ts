@@ -27,8 +27,10 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "api",
     "ui",
     "processes",
+    "recovery",
     "cli",
   ],
+  "src/recovery": ["plan", "sources", "carry-over", "survey", "report", "carry-out", "entrances"],
   "src/features": [
     "customers",
     "orders",

@@ -29,14 +29,14 @@ export interface Restoration {
    * The ranges of log positions, later than the backup, that this restore has dealt with. Each change to an order in
    * these ranges, such as a refund, was either replayed in the restored market or undone at the operator's request.
    */
-  readonly carriedThrough?: HistoryBranches;
+  readonly carriedThrough?: PositionRanges;
 }
 
 /**
  * Ranges of log positions, one for each branch of a market's history; every restore starts a new branch. The key is the
  * position at which the branch begins (0, or the restore's `resumedAfter`). The value is the range's last position.
  */
-export type HistoryBranches = Readonly<Record<string, number>>;
+export type PositionRanges = Readonly<Record<string, number>>;
 
 /**
  * Whether this log position was lost, because it was assigned after a backup that the market was later restored from.

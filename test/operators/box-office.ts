@@ -16,11 +16,11 @@ import {
   latestRules,
   restoreMarket,
 } from "../../src/app/schema.ts";
-import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
 import { formatHash } from "../../src/lib/hash128.ts";
 import { logIndex, orderNumber, replicaId, term } from "../../src/lib/units.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
 import { marketState } from "../../src/market/state/market.ts";
+import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import { formatReplica } from "../../src/processes/replica/format-replica.ts";
 import { createCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
@@ -34,7 +34,7 @@ import {
 import { currentMetadataKey } from "../../src/storage/archive/objects/current-metadata.ts";
 import { FullCopyWriter } from "../../src/storage/archive/objects/full-copy.ts";
 import type { MarketObjects } from "../../src/storage/archive/objects/objects.ts";
-import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/restore/replay.ts";
+import { appendEntry, type ReplayedMarket } from "../../src/storage/archive/reading/replay.ts";
 import { Archiver, type ArchiverOwner } from "../../src/storage/archive/shipping/archiver.ts";
 import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
 import { markOf } from "../../src/storage/archive/timelines/marks.ts";

@@ -8,7 +8,7 @@ import { apiKeysTable } from "../../src/features/access/tables.ts";
 import { webhooksTable } from "../../src/features/webhooks/tables.ts";
 import { position } from "../../src/lib/units.ts";
 import { rowsOf } from "../../src/market/state/market.ts";
-import { readChangesAfter } from "../../src/storage/archive/restore/newest-state.ts";
+import { readChangesAfter } from "../../src/storage/archive/reading/newest-state.ts";
 import type { BoxOffice } from "./box-office.ts";
 
 let nextKeyNumber = 1_000_000;

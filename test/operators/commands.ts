@@ -3,21 +3,21 @@
  * of operators' actions.
  */
 
-import { carryOut } from "../../src/cli/recovery/carry-out.ts";
-import { decideStart } from "../../src/cli/recovery/decide-start.ts";
-import { gatherFacts } from "../../src/cli/recovery/facts.ts";
-import { reportText } from "../../src/cli/recovery/plan-text.ts";
-import type { StartContext } from "../../src/cli/recovery/start-context.ts";
-import { type Choice, planRecovery } from "../../src/cli/recovery-plan/plan.ts";
-import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
-import { restoreInto } from "../../src/cli/restore/restore-market.ts";
-import { RestoreProgressReporter } from "../../src/cli/restore/restore-progress.ts";
-import { openSource } from "../../src/cli/restore/restore-source.ts";
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import {
   prepareForRestore,
   readCluster,
 } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { carryOut } from "../../src/recovery/carry-out/carry-out.ts";
+import { restoreInto } from "../../src/recovery/carry-out/restore-market.ts";
+import { openSource } from "../../src/recovery/carry-out/restore-source.ts";
+import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
+import { type Choice, planRecovery } from "../../src/recovery/plan/plan.ts";
+import { reportText } from "../../src/recovery/report/plan-text.ts";
+import { RestoreProgressReporter } from "../../src/recovery/sources/restore-progress.ts";
+import type { StartContext } from "../../src/recovery/survey/start-context.ts";
+import { surveySources } from "../../src/recovery/survey/survey-sources.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { openArchiveNotes } from "../../src/storage/archive/shipping/local-notes.ts";
@@ -51,16 +51,16 @@ export async function findStartupRefusal(
 export async function runRecover(data: string, location: string, flags: Partial<StartContext> = {}) {
   const said: string[] = [];
   const start = { data, location, name: seatsMarket.name, ignored: [], ...flags };
-  const evidence = await gatherFacts(start, {
+  const survey = await surveySources(start, {
     by: "recover",
     cluster: readCluster(data, {}),
     say: ignoreOutput,
   });
   const target = { log: { engine: "embedded" }, host: undefined, orders: "1" } as const;
   const choose = (choice: Choice, quietSeconds = 0) =>
-    carryOut(choice, evidence, target, (line) => said.push(line), quietSeconds);
-  const plan = planRecovery(evidence.facts);
-  return { ...plan, text: reportText(evidence, plan), histories: evidence.facts.histories, choose, said };
+    carryOut(choice, survey, target, (line) => said.push(line), quietSeconds);
+  const plan = planRecovery(survey.facts);
+  return { ...plan, text: reportText(survey, plan), histories: survey.facts.histories, choose, said };
 }
 
 export const runArchiveComparison = (data: string, location: string, mark?: string): Promise<void> =>

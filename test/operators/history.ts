@@ -1,7 +1,8 @@
 /** Generates a random sequence of operator actions from a seed. */
-import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
+
 import { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import type { Choice } from "../../src/recovery/plan/plan.ts";
 import { orderActions } from "./ledger.ts";
 import { type DataDirectory, type OperatorWorld, type Step, withoutRestore } from "./world.ts";
 

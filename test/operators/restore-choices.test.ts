@@ -3,9 +3,6 @@
 import assert from "node:assert/strict";
 import { globSync, rmSync } from "node:fs";
 import { type TestContext, test } from "node:test";
-import { carryOut } from "../../src/cli/recovery/carry-out.ts";
-import { gatherFacts } from "../../src/cli/recovery/facts.ts";
-import { planRecovery } from "../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../src/lib/assert.ts";
 import { longTest } from "../../src/lib/depth.test-support.ts";
 import {
@@ -13,6 +10,9 @@ import {
   readCluster,
 } from "../../src/processes/supervisor/data-directory/data-directory.ts";
 import { beginLog, readLogRecord } from "../../src/processes/supervisor/hosts/shared-market.ts";
+import { carryOut } from "../../src/recovery/carry-out/carry-out.ts";
+import { planRecovery } from "../../src/recovery/plan/plan.ts";
+import { surveySources } from "../../src/recovery/survey/survey-sources.ts";
 import { skipWithoutEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { startEtcd } from "../processes/disposable-hosts.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
@@ -91,15 +91,15 @@ longTest("a restore that loses the swap can be repeated in its directory", async
   const restore = async (url: string, meanwhile?: () => Promise<void>): Promise<unknown> => {
     const start = { data, location: world.archive, name: seatsMarket.name, ignored: [], engineUrl: url };
     const target = { log: { engine: "etcd", url }, host: { name: "a", number: 1 }, orders: "1" } as const;
-    const evidence = await gatherFacts(start, {
+    const survey = await surveySources(start, {
       by: "recover",
       cluster: readCluster(data, target.log),
       say: () => {},
     });
     await meanwhile?.();
     return await carryOut(
-      present(planRecovery(evidence.facts).choices[0], "a restore"),
-      evidence,
+      present(planRecovery(survey.facts).choices[0], "a restore"),
+      survey,
       target,
       () => {},
       0,

@@ -11,11 +11,11 @@ import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
 import { stoppedMarketAdvice } from "../../src/cli/diagnosis/stopped-market.ts";
-import { autoRestore } from "../../src/cli/recovery/auto-restore.ts";
-import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../src/lib/assert.ts";
+import { autoRestore } from "../../src/recovery/carry-out/auto-restore.ts";
+import type { Choice } from "../../src/recovery/plan/plan.ts";
 import { listSegments } from "../../src/storage/archive/objects/segment.ts";
-import { listHistoriesAt } from "../../src/storage/archive/restore/find-market.ts";
+import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
 import {
   acknowledgeWarnings,
   deleteArchiveNotes,

@@ -7,14 +7,14 @@ import assert from "node:assert/strict";
 import { cpSync, globSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { tick } from "../../src/app/fixture.test-support.ts";
-import type { Choice } from "../../src/cli/recovery-plan/plan.ts";
-import { readMarketOrigin } from "../../src/cli/restore/backup-origin.ts";
+import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { containsCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import type { Choice } from "../../src/recovery/plan/plan.ts";
 import { listArchiveInventory } from "../../src/storage/archive/maintenance/inventory.ts";
 import { deleteCopy } from "../../src/storage/archive/objects/full-copy.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { type MarketObjects, objectsInFolder } from "../../src/storage/archive/objects/objects.ts";
-import { listHistoriesAt } from "../../src/storage/archive/restore/find-market.ts";
+import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
 import {
   openArchiveNotes,
   readUnacknowledgedWarnings,

@@ -9,11 +9,11 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { TableReads } from "../../src/api/http/exports/table-reads.ts";
 import { idempotencyKeyId } from "../../src/app/fixture.test-support.ts";
 import { type Command, decodeCommand, latestRules } from "../../src/app/schema.ts";
-import { ArchivedShop } from "../../src/cli/restore/archived-shop.test-support.ts";
 import { BazaarClient, type Order } from "../../src/client/index.ts";
 import { present } from "../../src/lib/assert.ts";
 import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
 import { shopFor } from "../../src/processes/frontend/testing/shop.test-support.ts";
+import { ArchivedShop } from "../../src/recovery/carry-out/archived-shop.test-support.ts";
 import { Books, type Status, sum } from "./provider-books.ts";
 import { stepwise } from "./stepwise.ts";
 

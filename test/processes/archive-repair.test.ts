@@ -1,6 +1,6 @@
 /**
  * Tests the messages and CLI commands for a damaged archive. The individual kinds of damage are tested in
- * src/storage/archive/restore.
+ * src/recovery.
  */
 import assert from "node:assert/strict";
 import { globSync, rmSync, truncateSync } from "node:fs";

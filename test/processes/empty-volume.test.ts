@@ -16,7 +16,7 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { decideStart } from "../../src/cli/recovery/decide-start.ts";
+import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { compareWhileRunning } from "../../src/storage/archive/comparison/record-findings.ts";
 import { openArchive } from "../../src/storage/archive/objects/location.ts";

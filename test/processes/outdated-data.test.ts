@@ -11,9 +11,9 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { decideStart } from "../../src/cli/recovery/decide-start.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { readCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import {
   PostgresCluster,
   skipWithoutPostgres,

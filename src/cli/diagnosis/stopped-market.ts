@@ -14,17 +14,17 @@ import {
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { recoverAdvice, upCommand } from "../../protocol/recovery-advice.ts";
+import { planRecovery } from "../../recovery/plan/plan.ts";
+import { explainReason } from "../../recovery/report/plan-text.ts";
+import { lostDatabaseAdvice } from "../../recovery/survey/database-losses.ts";
+import { surveySources } from "../../recovery/survey/survey-sources.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
 import { resolveFlags } from "../arguments/settings.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
-import { gatherFacts } from "../recovery/facts.ts";
-import { explainReason } from "../recovery/plan-text.ts";
-import { startContextOf } from "../recovery/start-context.ts";
-import { planRecovery } from "../recovery-plan/plan.ts";
+import { startContextOf } from "../startup/recovery-flags.ts";
 import { wasStandalone } from "../startup/standalone-marker.ts";
 
 type Settings = readonly EffectiveSetting[];
@@ -82,11 +82,11 @@ async function planAdvice(data: string, settings: Settings): Promise<string | un
     if (cluster === undefined || !(flags || lastStart)) return undefined;
     const { name } = cluster.file.market;
     const start = { ignored: [], ...(flags && startContextOf(flags)), ...lastStart, data, name };
-    const evidence = await gatherFacts(start, { by: "status", cluster, say: () => {} });
-    const { step, reason } = planRecovery(evidence.facts);
+    const survey = await surveySources(start, { by: "status", cluster, say: () => {} });
+    const { step, reason } = planRecovery(survey.facts);
     if (reason && (step === "refuse" || reason === "no-majority" || (flags && reason === "log-lost")))
-      return [...explainReason(evidence, reason), recoverAdvice].join("\n");
-    const restore = evidence.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isSuccessor);
+      return [...explainReason(survey, reason), recoverAdvice].join("\n");
+    const restore = survey.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isNewerRestore);
     const up = upCommand({ data, archive: lastStart?.location, isStandalone: wasStandalone(data) });
     return (
       restore &&

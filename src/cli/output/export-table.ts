@@ -7,9 +7,9 @@ import {
   exitCodes,
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
+import { parseTimeFlag, parseTimeZoneFlag } from "../../lib/command-line/time-flag.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { parseTimeFlag, parseTimeZoneFlag } from "../arguments/time-flag.ts";
 
 /** The start of each table's URL, to which further parameters are appended. */
 const apiPathByTable: ReadonlyMap<string, string> = new Map([

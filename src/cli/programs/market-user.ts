@@ -6,6 +6,7 @@
 import { existsSync, globSync, lstatSync, realpathSync, type Stats, statSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join, relative, resolve, sep } from "node:path";
+import { attempt, posix } from "../../lib/command-line/root-access.ts";
 import { programFolder } from "../../lib/module-url.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { clusterJson } from "../../processes/supervisor/data-directory/cluster-file.ts";
@@ -14,18 +15,6 @@ import { type ParsedSubcommand, subcommandSpec } from "../arguments/parse.ts";
 
 /** These only read the market, and work on files of their caller. */
 const tools: readonly string[] = ["shop", "rehearse", "config"];
-
-/** The calls exist wherever a process can be root. */
-const posix = process as Required<NodeJS.Process>;
-
-/** Returns the result of `act`, or `undefined` if it throws. */
-function attempt<T>(act: () => T): T | undefined {
-  try {
-    return act();
-  } catch {
-    return undefined;
-  }
-}
 
 const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
 
@@ -97,20 +86,4 @@ export function actAsMarketUser(
   if (spec.operands?.some((name) => name.includes("FILE"))) return;
   posix.seteuid(0);
   posix.setuid(owner.uid);
-}
-
-/**
- * Runs `act` on a file or directory that the operator named. If `actAsMarketUser` has switched users, `act` gets root's
- * rights, unless `path` is that user's or missing. The rights apply to the whole process, so run nothing else meanwhile.
- */
-export async function withAccessTo<T>(path: string, act: () => Promise<T>): Promise<T> {
-  const user = process.geteuid?.() ?? 0;
-  const isUsers = attempt(() => lstatSync(path, { throwIfNoEntry: false })?.uid ?? user) === user;
-  if (user === 0 || posix.getuid() !== 0 || isUsers) return await act();
-  posix.seteuid(0);
-  try {
-    return await act();
-  } finally {
-    posix.seteuid(user);
-  }
 }

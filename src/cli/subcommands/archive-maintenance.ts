@@ -12,6 +12,7 @@ import {
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { readMarketOrigin } from "../../processes/inspection/market-origin.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { compareWhileRunning } from "../../storage/archive/comparison/record-findings.ts";
 import { maintainArchive } from "../../storage/archive/maintenance/maintain-archive.ts";
@@ -23,7 +24,6 @@ import { markOf } from "../../storage/archive/timelines/marks.ts";
 import { chooseBackupSources } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 /** If the parent replica exits, this process has this long to delete an unfinished full copy. It then kills itself. */
 const cleanupTimeoutMs = 1_000;

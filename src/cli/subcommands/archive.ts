@@ -9,6 +9,7 @@ import {
 } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { isoTime } from "../../lib/iso-time.ts";
+import { readMarketOrigin } from "../../processes/inspection/market-origin.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
@@ -16,7 +17,7 @@ import { ownArchiveFolder } from "../../storage/archive/comparison/compare-archi
 import { planRemoval, removeTimeline } from "../../storage/archive/maintenance/remove-timeline.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { formatMarketList, summarizeMarket } from "../../storage/archive/restore/market-summary.ts";
+import { formatMarketList, summarizeMarket } from "../../storage/archive/reading/market-summary.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
 import {
   acknowledgeLosses,
@@ -25,7 +26,6 @@ import {
   withdrawWarning,
 } from "../../storage/archive/shipping/local-notes.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 const pollMs = 250;
 /** `archive copy` fails if the replicas keep reporting a problem with the archive for this long. */

@@ -7,7 +7,9 @@ import { existsSync } from "node:fs";
 import { constants, setPriority, tmpdir } from "node:os";
 import { basename, dirname, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { withAccessTo } from "../../lib/command-line/root-access.ts";
 import { seededRandom } from "../../lib/random.ts";
+import { readMarketOrigin } from "../../processes/inspection/market-origin.ts";
 import {
   allReplicaFiles,
   type ReplicaFiles,
@@ -29,8 +31,6 @@ import { takeBackup } from "../../storage/backup/take-backup.ts";
 import { lacksSpace } from "../../storage/sqlite/file/file-failure.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { forcedStopExitCode, onStopSignals } from "../output/stop-signals.ts";
-import { withAccessTo } from "../programs/market-user.ts";
-import { readMarketOrigin } from "../restore/backup-origin.ts";
 
 /** Lowers this process's priority, so that the backup does not slow down orders. */
 function lowerProcessPriority(): void {

@@ -5,11 +5,11 @@
 import { once } from "node:events";
 import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/exports/orders-csv.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { parseTimeZoneFlag } from "../../lib/command-line/time-flag.ts";
 import { position } from "../../lib/units.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import { openDatabaseAtPosition, resolveReplicaName } from "../../processes/inspection/replica-files.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { parseTimeZoneFlag } from "../arguments/time-flag.ts";
 import { exportTable, isExportableTable } from "../output/export-table.ts";
 
 /** CSV output is collected until it has this many characters, and then written at once. */

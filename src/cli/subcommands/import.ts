@@ -15,10 +15,10 @@ import {
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { withAccessTo } from "../../lib/command-line/root-access.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
-import { withAccessTo } from "../programs/market-user.ts";
 
 interface Problem {
   readonly line?: number | undefined;

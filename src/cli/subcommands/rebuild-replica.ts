@@ -3,9 +3,9 @@
  * supervisor runs it, and installs the result (processes/supervisor/hosts/state-recovery.ts).
  */
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { rebuildDatabases } from "../../recovery/carry-out/rebuild-database.ts";
+import { RestoreProgressReporter } from "../../recovery/sources/restore-progress.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { rebuildDatabases } from "../restore/rebuild-database.ts";
-import { RestoreProgressReporter } from "../restore/restore-progress.ts";
 
 export async function run({ replica, archive, data }: FlagsOf<"rebuild-replica">): Promise<ExitCode> {
   const engineUrl = process.env.BAZAAR_REBUILD_LOG;

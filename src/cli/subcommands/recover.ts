@@ -24,18 +24,19 @@ import {
   readLogRecord,
   readMarketToJoin,
 } from "../../processes/supervisor/hosts/shared-market.ts";
+import { carryOut } from "../../recovery/carry-out/carry-out.ts";
+import { type Plan, planRecovery } from "../../recovery/plan/plan.ts";
+import { reportText } from "../../recovery/report/plan-text.ts";
+import { listArchivedNames, otherMarketsNotice } from "../../recovery/survey/archived-names.ts";
+import type { StartContext } from "../../recovery/survey/start-context.ts";
+import type { Survey } from "../../recovery/survey/survey.ts";
+import { surveySources } from "../../recovery/survey/survey-sources.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { listArchivedNames, otherMarketsNotice } from "../recovery/archived-names.ts";
-import { carryOut } from "../recovery/carry-out.ts";
-import type { Evidence } from "../recovery/evidence.ts";
-import { gatherFacts } from "../recovery/facts.ts";
-import { findCurrentData } from "../recovery/find-current-data.ts";
-import { reportText } from "../recovery/plan-text.ts";
-import { type StartContext, startContextOf } from "../recovery/start-context.ts";
-import { type Plan, planRecovery } from "../recovery-plan/plan.ts";
+import { findCurrentData } from "../startup/find-current-data.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
+import { startContextOf } from "../startup/recovery-flags.ts";
 import { marketOfDialect } from "../startup/up-options.ts";
 
 type Flags = FlagsOf<"up"> & FlagsOf<"recover">;
@@ -61,12 +62,12 @@ export async function run(flags: Flags): Promise<ExitCode> {
     const settings = startContextOf({ ...flags, data }, cluster?.file.market.name);
     const start = { ...settings, ...(!cluster && (await chooseName(flags, settings))) };
     const isRunning = url === undefined ? isBesideHost : undefined;
-    const evidence = await gatherFacts(start, { by: "recover", cluster, isRunning, say });
-    const [{ facts }, plan] = [evidence, planRecovery(evidence.facts)];
+    const survey = await surveySources(start, { by: "recover", cluster, isRunning, say });
+    const [{ facts }, plan] = [survey, planRecovery(survey.facts)];
     const { text, done }: Outcome =
       flags.choose === undefined
-        ? { text: reportText(evidence, plan) }
-        : await choose(flags.choose, plan, evidence, flags);
+        ? { text: reportText(survey, plan) }
+        : await choose(flags.choose, plan, survey, flags);
     const json = `${JSON.stringify({ facts, plan, done }, undefined, 2)}\n`;
     process.stdout.write(flags.json ? json : rewriteCommandHints(text, process.env));
     return exitCodes.ok;
@@ -110,7 +111,7 @@ async function readMarketOnEngine(url: string | undefined): Promise<OpenedCluste
   );
 }
 
-async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags): Promise<Outcome> {
+async function choose(id: string, plan: Plan, survey: Survey, flags: Flags): Promise<Outcome> {
   const choice = plan.choices.find((each) => each.id === id);
   if (choice === undefined)
     throw new CommandFailure(
@@ -121,7 +122,7 @@ async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags):
       ],
     );
   const log = flags.join ?? flags.log;
-  const name = evidence.cluster?.file.host?.name ?? flags["host-name"] ?? defaultHostName();
+  const name = survey.cluster?.file.host?.name ?? flags["host-name"] ?? defaultHostName();
   const host =
     log.url !== undefined && choice.action.startsWith("restore")
       ? { name, number: await allocateHostNumber(log.url, name) }
@@ -129,7 +130,7 @@ async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags):
   const orders = flags.standalone ? "1" : flags.orders;
   const data = await carryOut(
     choice,
-    evidence,
+    survey,
     { log, host, orders },
     say,
     flags["quiet-for"],
@@ -137,13 +138,13 @@ async function choose(id: string, plan: Plan, evidence: Evidence, flags: Flags):
   );
   if (data === undefined)
     return { text: "The choice is stored. Hosts start with their usual settings.\n", done: { choice: id } };
-  const [secret, old] = [readSecret(data), evidence.start.data];
+  const [secret, old] = [readSecret(data), survey.start.data];
   const isDisposable = flags.join && flags["auto-restore"] && secret === process.env.BAZAAR_SECRET;
   const lines = [
     `Restored. Start the ${log.url ? "hosts with their" : "market with its"} usual settings.`,
     log.url && !isDisposable && `Start this host first, because ${data} has the only database.`,
     log.url &&
-      secret !== (evidence.cluster?.secret ?? process.env.BAZAAR_SECRET) &&
+      secret !== (survey.cluster?.secret ?? process.env.BAZAAR_SECRET) &&
       `Other hosts need the secret in ${data}/secret. Those that had another one need empty data directories.`,
     data !== old &&
       `The market's files, logs and reports are now in ${data}, and --data ${quoteForShell(flags.data)} leads there. The old data is set aside in ${old}/order-*, with any customers who were erased since. Delete those folders when you no longer need them.`,

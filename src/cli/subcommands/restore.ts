@@ -8,20 +8,16 @@ import {
   prepareForRestore,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
+import { rebuildDatabases } from "../../recovery/carry-out/rebuild-database.ts";
+import { restoreInto } from "../../recovery/carry-out/restore-market.ts";
+import { openSource, type RestoreSource } from "../../recovery/carry-out/restore-source.ts";
+import { isArchiveLocation } from "../../recovery/sources/backup-file.ts";
+import { type RestoreOutput, RestoreProgressReporter } from "../../recovery/sources/restore-progress.ts";
 import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
 import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { rebuildDatabases } from "../restore/rebuild-database.ts";
-import { restoreInto } from "../restore/restore-market.ts";
-import { RestoreProgressReporter } from "../restore/restore-progress.ts";
-import {
-  isArchiveLocation,
-  openSource,
-  type RestoreOutput,
-  type RestoreSource,
-} from "../restore/restore-source.ts";
 
 export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly string[]): Promise<ExitCode> {
   const say = (line: string): boolean => process.stderr.write(`${line}\n`);
@@ -94,7 +90,10 @@ async function restoreAsNewMarket(
   const beforeCompletion =
     replaced === undefined
       ? undefined
-      : await (await import("../restore/replace-market.ts")).prepareReplacement(replaced, source);
+      : await (await import("../../recovery/carry-out/replace-market.ts")).prepareReplacement(
+          replaced,
+          source,
+        );
   prepareForRestore(directory);
   const lock = lockDirectory(directory);
   try {

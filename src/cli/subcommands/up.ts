@@ -14,8 +14,10 @@ import type { RunSettings } from "../../processes/supervisor/children/layout.ts"
 import { requiresToken } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { FileWriters } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
-import type { SystemOptions } from "../../processes/supervisor/system.ts";
-import { type RunningSystem, startSystem } from "../../processes/supervisor/system.ts";
+import { type RunningSystem, type SystemOptions, startSystem } from "../../processes/supervisor/system.ts";
+import { askArchiveAsWitness, decideStart } from "../../recovery/entrances/decide-start.ts";
+import { lostDatabaseAdvice } from "../../recovery/survey/database-losses.ts";
+import { deploymentOf } from "../../recovery/survey/start-context.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import {
   forcedStopExitCode,
@@ -26,10 +28,6 @@ import {
   onStopSignals,
 } from "../output/stop-signals.ts";
 import { loadStandalone } from "../programs/load-standalone.ts";
-import { lostDatabaseAdvice } from "../recovery/database-losses.ts";
-import { askArchiveAsWitness, decideStart } from "../recovery/decide-start.ts";
-import { findCurrentData } from "../recovery/find-current-data.ts";
-import { deploymentOf, startContextOf } from "../recovery/start-context.ts";
 import {
   announceConsole,
   announceLayout,
@@ -40,7 +38,9 @@ import {
 } from "../startup/announce-start.ts";
 import { archiveConfigFromFlags } from "../startup/archive-flags.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
+import { findCurrentData } from "../startup/find-current-data.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
+import { startContextOf } from "../startup/recovery-flags.ts";
 import { updateSampleMarker } from "../startup/sample-market.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
 import { updateStandaloneMarker } from "../startup/standalone-marker.ts";

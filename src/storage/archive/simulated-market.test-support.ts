@@ -28,7 +28,7 @@ import { listArchiveInventory } from "./maintenance/inventory.ts";
 import { maintainArchive } from "./maintenance/maintain-archive.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import type { MarketObjects } from "./objects/objects.ts";
-import { findIntactCopy, replayArchive } from "./restore/replay.ts";
+import { findIntactCopy, replayArchive } from "./reading/replay.ts";
 import { Archiver, type ArchiverOwner } from "./shipping/archiver.ts";
 
 const stepMs = 200;

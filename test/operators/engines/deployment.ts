@@ -10,9 +10,9 @@ import { isDeepStrictEqual } from "node:util";
 import { dataOf } from "../../../lab/harness/http.ts";
 import { bazaar, hasExited } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
-import { type Choice, type Facts, type Plan, sourceOf } from "../../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
+import { type Choice, type Facts, type Plan, sourceOf } from "../../../src/recovery/plan/plan.ts";
 import {
   DisposableHosts,
   type Host,

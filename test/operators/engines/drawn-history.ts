@@ -1,8 +1,8 @@
 /** Draws an operator's history from a seed. In each round a shop sells, is copied, suffers a loss, and is recovered. */
 
-import type { Choice } from "../../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { integerBetween, type Random, seededRandom } from "../../../src/lib/random.ts";
+import type { Choice } from "../../../src/recovery/plan/plan.ts";
 import { type Deployment, summarizeChoice } from "./deployment.ts";
 
 const pick = <T>(random: Random, from: readonly T[]): T =>

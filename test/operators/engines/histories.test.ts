@@ -5,9 +5,9 @@
  */
 import { after, before, describe, test } from "node:test";
 import { testSeed } from "../../../scripts/test-seed.ts";
-import type { Choice } from "../../../src/cli/recovery-plan/plan.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { byDepth, fullTest } from "../../../src/lib/depth.test-support.ts";
+import type { Choice } from "../../../src/recovery/plan/plan.ts";
 import { skipWithoutEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { skipWithoutPostgres } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { type Databases, startEtcdDatabases, startPostgresDatabases } from "./databases.ts";

@@ -12,9 +12,9 @@ import {
   type ObjectStorage,
   objectsInFolder,
 } from "../objects/objects.ts";
-import { maxPerKey } from "../restore/branches.ts";
-import { readCurrentMetadata } from "../restore/find-market.ts";
-import { listWholeFolders, type MarketFolder, splitByTimeline } from "../restore/market-summary.ts";
+import { readCurrentMetadata } from "../reading/find-market.ts";
+import { listWholeFolders, type MarketFolder, splitIntoHistories } from "../reading/market-summary.ts";
+import { maxPerKey } from "../reading/position-ranges.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
 import { hasRecentFork } from "../timelines/ancestry.ts";
@@ -146,7 +146,7 @@ async function examineOwnFolder(
   data: LocalData,
 ): Promise<readonly ComparisonFinding[]> {
   const { notes, location, ignored, isThorough } = comparison;
-  const histories = await splitByTimeline(whole, isThorough);
+  const histories = await splitIntoHistories(whole, isThorough);
   const [own, another] =
     histories.length > 1 && data.replicas.length > 0
       ? [(await closestToLogs(histories, data.replicas)).history]
@@ -167,7 +167,7 @@ async function examineOwnFolder(
     own.timeline === undefined &&
     !isThorough &&
     (outcome.isForked || (await hasRecentFork(own.objects, lastArchivedIndex(listed))));
-  if (isSuspect && (await splitByTimeline(whole, true).catch(onArchiveFailure(() => []))).length > 1)
+  if (isSuspect && (await splitIntoHistories(whole, true).catch(onArchiveFailure(() => []))).length > 1)
     return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
   const findings = [toFinding(own, "own", outcome)];
   const siblings = histories.filter((each) => each !== own);
@@ -262,10 +262,10 @@ async function examineOtherFolders(
         }),
       );
     const examineHistories = async (folder: MarketFolder): Promise<readonly ComparisonFinding[]> => {
-      const found = await examine(await splitByTimeline(folder, isThorough));
+      const found = await examine(await splitIntoHistories(folder, isThorough));
       if (isThorough || found.length > 1 || !found.some(isLacked)) return found;
       // `recover` names the histories of a fork that no shipper has recorded, and the operator may have given them up.
-      const histories = await splitByTimeline(folder, true).catch(onArchiveFailure(() => []));
+      const histories = await splitIntoHistories(folder, true).catch(onArchiveFailure(() => []));
       return histories.length > 1 ? await examine(histories) : found;
     };
     const findings = folders.map((folder) =>

@@ -12,11 +12,11 @@ import {
   listArchiveInventory,
 } from "../maintenance/inventory.ts";
 import { listSegments } from "../objects/segment.ts";
-import { maxPerKey } from "../restore/branches.ts";
-import { mayHaveSold, summarizeIfNameMatches } from "../restore/earlier-markets.ts";
-import { type MarketFolder, type MarketSummary, summarizeMarket } from "../restore/market-summary.ts";
-import { lastCommonPosition, readArchivedOrigin } from "../restore/relatives.ts";
-import { type ArchivedMarket, noFullCopyReason } from "../restore/replay.ts";
+import { mayHaveSold, summarizeIfNameMatches } from "../reading/earlier-markets.ts";
+import { type MarketFolder, type MarketSummary, summarizeMarket } from "../reading/market-summary.ts";
+import { maxPerKey } from "../reading/position-ranges.ts";
+import { lastCommonPosition, readArchivedOrigin } from "../reading/related-histories.ts";
+import { type ArchivedMarket, noFullCopyReason } from "../reading/replay.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { compareLogWithArchive, type LogComparison } from "./compare-log.ts";
 import type { LocalHistory, StoredReplica } from "./local-history.ts";
@@ -29,7 +29,7 @@ import {
 } from "./missing-sales.ts";
 
 export type FolderVerdict =
-  | { readonly kind: "clear"; readonly isSuccessor?: boolean }
+  | { readonly kind: "clear"; readonly isNewerRestore?: boolean }
   | { readonly kind: "unchecked"; readonly reason: string }
   /** The folder has sales that the local data lacks, and their histories are or may be related. */
   | { readonly kind: "missing"; readonly sales: MissingSales }
@@ -199,9 +199,9 @@ export async function compareOtherFolder(
     if (summary.isExact) return nothingMissingVerdict;
   }
   const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
-  const isSuccessor =
+  const isNewerRestore =
     shared !== undefined && acceptedIndex === 0 && lastRestoredAtMs(other) > lastRestoredAtMs(own);
-  return verdict.kind === "clear" ? { ...verdict, isSuccessor } : verdict;
+  return verdict.kind === "clear" ? { ...verdict, isNewerRestore } : verdict;
 }
 
 /** When the market was last restored; 0 if it never was. */

@@ -2,7 +2,7 @@
  * Interprets the values of `up --ignore-archived`. `ID` excludes an archived market from the check for missing sales,
  * and `ID@INDEX` excludes only its log up to that index.
  */
-import type { MarketFolder } from "../restore/market-summary.ts";
+import type { MarketFolder } from "../reading/market-summary.ts";
 
 /**
  * Returns the log index up to which the operator has told `up --ignore-archived` to ignore an archived market's sales.

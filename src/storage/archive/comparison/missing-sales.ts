@@ -4,19 +4,19 @@ import { formatHash } from "../../../lib/hash128.ts";
 import { position } from "../../../lib/units.ts";
 import { positionBeforeRestore } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
-import type { HistoryBranches } from "../../../protocol/restoration.ts";
+import type { PositionRanges } from "../../../protocol/restoration.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
-import { branchesContain } from "../restore/branches.ts";
-import { isFromRestore, isIrreversible } from "../restore/irreversible.ts";
-import { readEntriesAfter } from "../restore/later-entries.ts";
-import { replayInMemory } from "../restore/market-summary.ts";
+import { isFromRestore, isIrreversible } from "../reading/irreversible.ts";
+import { readEntriesAfter } from "../reading/later-entries.ts";
+import { replayInMemory } from "../reading/market-summary.ts";
 import {
   lastSharedPosition,
   type NewestState,
   readChangesAfter,
   withScratchStore,
-} from "../restore/newest-state.ts";
-import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replayArchive } from "../restore/replay.ts";
+} from "../reading/newest-state.ts";
+import { rangesContain } from "../reading/position-ranges.ts";
+import { type ArchivedMarket, findIntactCopy, noFullCopyReason, replayArchive } from "../reading/replay.ts";
 import type { HasChange } from "./local-history.ts";
 
 export interface SalesCount {
@@ -46,7 +46,7 @@ export interface KnownChanges {
    * The changes to orders that earlier restores have already copied into the local data, or undone at the operator's
    * request.
    */
-  readonly carried: HistoryBranches;
+  readonly carried: PositionRanges;
   /** Log entries up to this index are ignored, because the operator has accepted their loss. */
   readonly acceptedIndex: number;
   /** The local log is known to have the entries up to this index, whatever `has` says. */
@@ -165,8 +165,8 @@ function isKnownAtOtherPosition(
   { hasOriginal, carried }: KnownChanges,
 ): boolean {
   const original = positionBeforeRestore(row);
-  if (original === undefined) return isFromRestore(row) || branchesContain(carried, row.position);
-  return branchesContain(carried, original) || hasOriginal(original, row.at);
+  if (original === undefined) return isFromRestore(row) || rangesContain(carried, row.position);
+  return rangesContain(carried, original) || hasOriginal(original, row.at);
 }
 
 /**

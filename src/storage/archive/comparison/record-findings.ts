@@ -7,7 +7,7 @@ import { isoTime } from "../../../lib/iso-time.ts";
 import type { ArchiveWarning } from "../../../protocol/archive.ts";
 import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { MarketObjects, ObjectStorage } from "../objects/objects.ts";
-import { describeOrderCount } from "../restore/market-summary.ts";
+import { describeOrderCount } from "../reading/market-summary.ts";
 import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
 import { updateForkNote } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
@@ -60,7 +60,7 @@ export function warningForFinding({
     };
   }
   if (verdict.kind === "clear") {
-    if (!verdict.isSuccessor) return undefined;
+    if (!verdict.isNewerRestore) return undefined;
     return {
       title: "has a newer restore of this market",
       meaning: `The restored market in ${location} had sold nothing when it was last compared. Once it sells, units may be sold twice, and \`up\` will refuse this data directory.`,

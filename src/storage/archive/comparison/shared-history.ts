@@ -4,7 +4,7 @@ import type { LogEntry } from "../../../replication/log/port.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 import { decodeSegment, entryFingerprint, listSegments, type Segment } from "../objects/segment.ts";
-import { readEntriesAfter } from "../restore/later-entries.ts";
+import { readEntriesAfter } from "../reading/later-entries.ts";
 import { hasSegment, indexOfMark } from "../timelines/marks.ts";
 import type { Timeline } from "../timelines/timelines.ts";
 import type { ReadStoredLog } from "./compare-log.ts";

@@ -4,12 +4,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { dayMs } from "../../../lib/iso-time.ts";
+import { findArchiveDamage } from "../../../recovery/sources/check-archive.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import { MemoryObjects } from "../objects/objects.test-support.ts";
 import { ArchiveFailure, listKeys } from "../objects/objects.ts";
 import { retryIfPruned } from "../objects/pruned.ts";
 import { keyBeforeSegment } from "../objects/segment.ts";
-import { findArchiveDamage } from "../restore/check-archive.ts";
 import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
 import { readUnacknowledgedWarnings } from "../shipping/local-notes.ts";
 import { countRestoredOrders, isArchiveHealthy, SimulatedMarket } from "../simulated-market.test-support.ts";

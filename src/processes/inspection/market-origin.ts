@@ -1,0 +1,35 @@
+/** Reads a market's identity, which is written at the start of every backup. */
+
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
+import { storedTokenHash } from "../supervisor/data-directory/access-token.ts";
+import { readClusterFile, readSecret } from "../supervisor/data-directory/data-directory.ts";
+
+/** Reads the market's identity for a backup. Throws `CommandFailure` if the data directory cannot be backed up. */
+export function readMarketOrigin(directory: string): MarketOrigin {
+  const parsed = readClusterFile(directory);
+  const secret = readSecret(directory);
+  if (parsed?.kind !== "valid" || secret === undefined) {
+    throw new CommandFailure(
+      exitCodes.failure,
+      `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
+    );
+  }
+  const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
+  if (engine === "course") {
+    throw usageFailure(
+      "A market with a published protocol (--protocol) cannot be backed up. Its logs are text files that you can copy.",
+    );
+  }
+  const begun = new Date().toISOString();
+  const tokenHash = storedTokenHash(directory);
+  return {
+    begun,
+    market: market.name,
+    cluster,
+    replicas,
+    secret,
+    restorations,
+    ...(tokenHash !== undefined && { tokenHash }),
+  };
+}

@@ -1,0 +1,138 @@
+/** `up --auto-restore`: restores a lost market from its archive. It refuses if the restore needs an operator's decision. */
+
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { recoverAdvice } from "../../protocol/recovery-advice.ts";
+import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
+import { lastIgnoredIndex } from "../../storage/archive/comparison/ignored.ts";
+import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
+import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { findCurrentHistory, summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
+import { readCurrentMetadata } from "../../storage/archive/reading/find-market.ts";
+import {
+  formatMarketList,
+  listMarketFolders,
+  type MarketFolder,
+  type MarketSummary,
+} from "../../storage/archive/reading/market-summary.ts";
+import {
+  deleteArchiveNotes,
+  openArchiveNotes,
+  raiseWarning,
+  readUnacknowledgedWarnings,
+} from "../../storage/archive/shipping/local-notes.ts";
+import { RestoreProgressReporter } from "../sources/restore-progress.ts";
+import type { StartContext } from "../survey/start-context.ts";
+import { requireArchivedMarketStopped } from "./require-stopped.ts";
+import { type RestoreTarget, restoreInto } from "./restore-market.ts";
+import { openSource } from "./restore-source.ts";
+
+type ArchivedStart = StartContext & { readonly location: string };
+
+const warningName = "auto-restore";
+
+/** Restores the market into the data directory, or throws `CommandFailure`. */
+export async function autoRestore(
+  start: ArchivedStart,
+  target: Omit<RestoreTarget, "directory">,
+  say: (text: string) => void,
+): Promise<void> {
+  const { data } = start;
+  const notes = openArchiveNotes(data);
+  // Retry an interrupted restore only if it was automatic. An operator's restore may have used another source or point
+  // in time.
+  const wasAutomatic = [...(await readUnacknowledgedWarnings(notes)).keys()].some((key) =>
+    key.includes(warningName),
+  );
+  if (!wasAutomatic) refuseInterruptedRestore(data);
+  const progress = new RestoreProgressReporter(say);
+  try {
+    const { markets, ignoredIds } = await listArchivedMarkets(start);
+    const { location, lastMs = 0 } = await chooseMarketToRestore(start, markets);
+    say(`${data} has no market: restoring ${location}`);
+    const output = { say, print: (text: string) => say(text.trimEnd()), progress };
+    await requireArchivedMarketStopped(location, output);
+    const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
+    if (!wasAutomatic) await deleteArchiveNotes(data);
+    await raiseWarning(notes, warningName, {
+      title: "was restored automatically",
+      meaning: `The data directory was empty, and ${location} ended at ${isoTime(lastMs)}. Later orders are lost, and their units and numbers are given out again.`,
+      advice: "Compare the orders with your payments, and resume keys, sales and webhooks (docs/backups.md).",
+    });
+    await restoreInto({ ...target, directory: data }, source, output);
+  } catch (error) {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `--auto-restore cannot read the archive ${start.location}: ${error.message}`,
+      [
+        "No market was created. Try again once the archive is readable. If this is the market's first start, leave --auto-restore out.",
+      ],
+    );
+  } finally {
+    progress.close();
+  }
+}
+
+interface ArchivedMarkets {
+  /** The archived markets that have the requested name, except those excluded by `--ignore-archived`. */
+  readonly markets: readonly MarketSummary[];
+  /**
+   * The ids of the markets that `--ignore-archived` excludes entirely. The restore must not re-apply their shipments
+   * and refunds either.
+   */
+  readonly ignoredIds: readonly string[];
+}
+
+async function listArchivedMarkets({ location, name, ignored }: ArchivedStart): Promise<ArchivedMarkets> {
+  const markets: MarketSummary[] = [];
+  const ignoredIds: string[] = [];
+  for (const folder of await listMarketFolders(
+    openArchive(location, process.env, restoreRetries),
+    location,
+  )) {
+    if (await isIgnored(folder, ignored)) {
+      // The restore does not re-apply the later changes of the markets in `ignoredIds`. A market stored at the
+      // archive's root is not listed: it has no folder named after its id, and its changes are never re-applied anyway.
+      if (folder.location !== location) ignoredIds.push(folder.id);
+      continue;
+    }
+    const market = await summarizeIfNameMatches(folder, name);
+    if (market !== undefined) markets.push(market);
+  }
+  return { markets, ignoredIds };
+}
+
+async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string[]): Promise<boolean> {
+  if (ignored.includes(id)) return true;
+  const exempt = lastIgnoredIndex(ignored, id);
+  return exempt > 0 && lastArchivedIndex(await listArchiveEnd(objects, exempt)) <= exempt;
+}
+
+async function chooseMarketToRestore(
+  start: ArchivedStart,
+  markets: readonly MarketSummary[],
+): Promise<MarketSummary> {
+  const { data, location, name } = start;
+  if (markets.length === 0) {
+    throw usageFailure(
+      `Neither ${data} nor the archive ${location} has the market ${JSON.stringify(name)}, and --auto-restore never creates one.`,
+      "Check --market, and that both volumes are mounted. For the market's first start, leave --auto-restore out.",
+    );
+  }
+  const market = findCurrentHistory(markets);
+  if (market === undefined) {
+    throw usageFailure(
+      `--auto-restore cannot tell which of these markets is the current one:\n${formatMarketList(markets)}`,
+      recoverAdvice,
+    );
+  }
+  if ((await readCurrentMetadata(market.objects)) !== undefined) return market;
+  throw usageFailure(
+    `${market.location}/market.json is missing or damaged, so the market's BAZAAR_TOKEN is unknown. Nothing was restored.`,
+    recoverAdvice,
+    "If the market had a token, set BAZAAR_TOKEN when you start it.",
+  );
+}

@@ -1,0 +1,145 @@
+/**
+ * Carries out an operator's choice. A restore makes a new market, on an engine at the same address. Appending the
+ * missing entries to the old log would be unsafe: it may have forked, and clients may hold later positions.
+ */
+
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { listReplicaLogs } from "../../processes/inspection/replica-logs.ts";
+import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import {
+  containsCluster,
+  prepareForRestore,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  lockDataDirectory,
+  waitForEarlierProcesses,
+} from "../../processes/supervisor/data-directory/data-directory-lock.ts";
+import {
+  copyHostSettings,
+  followSuccessors,
+  listRestoredDirectories,
+  outerDataDirectory,
+  removeSuccessor,
+  unusedDirectory,
+  writeSuccessor,
+} from "../../processes/supervisor/data-directory/successor.ts";
+import { forgetHosts } from "../../processes/supervisor/hosts/shared-market.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { formatLossCauses } from "../../storage/backup/lost-database.ts";
+import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
+import { type Choice, isDisputed } from "../plan/plan.ts";
+import { withProgress } from "../sources/restore-progress.ts";
+import { storeAccepted } from "../survey/accepted-losses.ts";
+import type { Survey } from "../survey/survey.ts";
+import { openChoice, requireChoiceStopped } from "./open-choice.ts";
+import { rebuildDatabases } from "./rebuild-database.ts";
+import { findGrowingHistory } from "./require-stopped.ts";
+import { type RestoreTarget, restoreInto } from "./restore-market.ts";
+import { restoreOnEngine } from "./restore-on-engine.ts";
+import type { RestoreSource } from "./restore-source.ts";
+
+type Say = (line: string) => void;
+
+/**
+ * Returns the data directory of the restored market, if the choice is a restore. The caller holds the lock of the data
+ * directory, unless it continues a running market. A restore waits until its history has been unchanged for `quietSeconds`.
+ * `given` is the absolute path of `--data`, which leads to the restored market afterwards.
+ */
+export async function carryOut(
+  choice: Choice,
+  survey: Survey,
+  target: Omit<RestoreTarget, "directory">,
+  say: Say,
+  quietSeconds: number,
+  given = outerDataDirectory(survey.start.data),
+): Promise<string | undefined> {
+  const { start, cluster, facts, losses, ends = [] } = survey;
+  await requireMovedMarketStopped(survey, say, quietSeconds);
+  if (choice.action === "continue" || choice.action === "create") {
+    if (losses !== undefined && facts.log === "embedded") await rebuildLostDatabases(survey, say);
+    if (choice.action === "create" && start.engineUrl !== undefined) await forgetHosts(start.engineUrl);
+    await storeAccepted(start, cluster?.file.cluster, choice.accepts);
+    removeSuccessor(start.data);
+    return undefined;
+  }
+  const setsAside = containsCluster(start.data);
+  if (setsAside) await requireDiskUnused(given, survey);
+  const directory = setsAside ? unusedDirectory(given) : start.data;
+  const beforeCompletion: RestoreTarget["beforeCompletion"] = async ({ file }) => {
+    await storeAccepted({ ...start, data: directory }, file.cluster, ends);
+    if (!setsAside) return;
+    copyHostSettings(start.data, directory, start.location);
+    // No crash may leave two markets that can start. On an engine, the log's record admits only one.
+    if (start.engineUrl === undefined) writeSuccessor(start.data, start.data, directory, file.cluster);
+  };
+  await withProgress(say, async (output) => {
+    await requireChoiceStopped(choice, survey, output, quietSeconds);
+    prepareForRestore(directory);
+    const lock = setsAside ? await lockDataDirectory(directory) : undefined;
+    const restore = start.engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, survey);
+    let source: RestoreSource | undefined;
+    try {
+      await deleteArchiveNotes(directory);
+      source = await openChoice(choice, survey, directory, output);
+      await restore({ ...target, directory, beforeCompletion }, source, output);
+      if (setsAside) writeSuccessor(given, start.data, directory);
+    } finally {
+      lock?.release();
+      await source?.close?.();
+    }
+  });
+  return directory;
+}
+
+/** Every choice replaces a broken pointer. The market to which it led may have been moved, and may still sell. */
+async function requireMovedMarketStopped(
+  { start: { data }, facts }: Survey,
+  say: Say,
+  quietSeconds: number,
+): Promise<void> {
+  if (followSuccessors(data).problem === undefined) return;
+  const disputed = facts.histories
+    .filter(isDisputed)
+    .map(({ location }) => location)
+    .filter((location) => location in facts.contents);
+  const written = await withProgress(say, (output) => findGrowingHistory(disputed, output, quietSeconds));
+  if (written !== undefined)
+    throw usageFailure(
+      `The market in ${data} stays set aside, because a running market still writes to ${written}. Both would sell the same units.`,
+      "If that market serves your customers, name its directory with --data. Otherwise stop it, and choose again.",
+    );
+}
+
+/** `restore`, and the `recover` of earlier versions, leave no pointer to their market, so the caller's lock misses it. */
+async function requireDiskUnused(given: string, { start: { data }, cluster }: Survey): Promise<void> {
+  const running = listRestoredDirectories(given).find((each) => each !== data && isDirectoryLocked(each));
+  if (running !== undefined)
+    throw usageFailure(
+      `An earlier restore's market runs in ${running}. Nothing was restored, because both would sell the same units.`,
+      "If that market serves your customers, name its directory with --data. Otherwise stop it, and choose again.",
+    );
+  await waitForEarlierProcesses(
+    data,
+    replicasOf(present(cluster, "the disk's market").file).map(({ id }) => id),
+  );
+}
+
+/** Rebuilds the lost databases of a market with an embedded log. */
+export async function rebuildLostDatabases({ start, losses = [] }: Survey, say: Say): Promise<void> {
+  const [log] = await listReplicaLogs(start.data);
+  const source =
+    log?.base.index === 0 ? `${log.directory}/log` : present(start.location, "the archive to rebuild from");
+  say(
+    `${formatLossCauses(losses)}\nRebuilding the database from ${source}${source === start.location ? " and the log" : ""}. Check the disk.`,
+  );
+  await withProgress(say, (output) => rebuildDatabases(source, start, output)).catch((error: unknown) => {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `Bazaar cannot read the archive ${source}: ${error.message}`,
+      ["Try again when it can be read."],
+    );
+  });
+}

@@ -1,0 +1,88 @@
+/** Presents the disk or the log as a backup or a temporary archive, so that a restore reads it like any other history. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { type ReplicaFiles, replicaFilesOf } from "../../processes/inspection/replica-files.ts";
+import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
+import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
+import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
+import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
+import { backUpFiles } from "../../storage/backup/back-up-files.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
+import { openFileOutput } from "../../storage/backup/output.ts";
+import { withLocalReplicas } from "../survey/local-replicas.ts";
+import { buildLogState } from "../survey/log-state.ts";
+import { loadEngineAccess } from "../survey/start-context.ts";
+import { originOf, type Survey } from "../survey/survey.ts";
+
+export interface LocalSource extends ReplicaFiles {
+  readonly origin: MarketOrigin;
+  readonly read?: ReadStoredLog;
+  /** The directory for this source's temporary files. */
+  readonly scratch: string;
+}
+
+/** The caller removes `parent`, which receives all temporary files. */
+export async function openLocalSource(
+  source: "disk" | "log",
+  survey: Survey,
+  parent: string,
+  say: (line: string) => void,
+): Promise<LocalSource> {
+  const { start, cluster, record, newestReplica } = survey;
+  const scratch = join(parent, source);
+  mkdirSync(scratch, { recursive: true, mode: 0o700 });
+  const tokenHash =
+    storedTokenHash(start.data) ??
+    (record && start.engineUrl && (await (await loadEngineAccess()).readSharedTokenHash(start.engineUrl)));
+  const files =
+    source === "disk"
+      ? replicaFilesOf(start.data, present(newestReplica, "a replica with a database"))
+      : await withLocalReplicas(survey, true, (local) =>
+          buildLogState(survey, local, join(scratch, "state"), say),
+        );
+  const origin = { ...originOf(present(cluster, "a market")), ...(tokenHash && { tokenHash }) };
+  return { ...files, origin, scratch };
+}
+
+/** Returns the backup's path. */
+export async function writeAsBackup(source: LocalSource): Promise<string> {
+  const path = join(source.scratch, "backup");
+  const output = await openFileOutput(path, true);
+  try {
+    await backUpFiles(source, source.origin, output, new AbortController().signal);
+  } catch (error) {
+    await output.discard();
+    throw error;
+  }
+  await output.finish();
+  return path;
+}
+
+/** Returns the archive's location. Unlike the market's real archive, it may receive entries that were never committed. */
+export async function writeAsArchive(source: LocalSource): Promise<string> {
+  const { origin, read, scratch } = source;
+  const location = join(scratch, "archive");
+  mkdirSync(location);
+  if (read) await archiveLogTail(location, origin.cluster, read);
+  await seedArchive(location, origin, (copy) =>
+    backUpFiles(source, origin, copy, new AbortController().signal),
+  );
+  return location;
+}
+
+/** Adds the entries that the log has trimmed, from the history at `location`. The log must continue that history. */
+export async function withTrimmedEntries(
+  { objects, inventory }: ArchivedMarket,
+  location: string,
+): Promise<ArchivedMarket> {
+  const archive = await findArchivedMarket(location);
+  const begin = inventory.segments[0]?.first ?? Number.POSITIVE_INFINITY;
+  const earlier = archive.inventory.segments.filter(({ first }) => first < begin);
+  const keys = new Set(earlier.map(({ key }) => key));
+  return {
+    objects: { ...objects, get: (key) => (keys.has(key) ? archive.objects : objects).get(key) },
+    inventory: { ...inventory, segments: [...earlier, ...inventory.segments] },
+  };
+}

@@ -1,0 +1,196 @@
+/**
+ * `restore --keep-log`: replaces the databases of a stopped market by an earlier state. The replicas apply the rest of their
+ * logs at the next start, so the market keeps its identity and its orders.
+ *
+ * No log is written. A crash leaves each replica with its old database, none, or the new one, and the command can be repeated.
+ */
+import { basename, join, resolve } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { readMarketOrigin } from "../../processes/inspection/market-origin.ts";
+import { listReplicaLogs, type ReplicaLog } from "../../processes/inspection/replica-logs.ts";
+import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
+import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
+import { withNewStore } from "../../storage/backup/new-store.ts";
+import { duplicateStoreForReplica } from "../../storage/sqlite/file/duplicate-store.ts";
+import {
+  installRebuiltStore,
+  rebuildDirectoryOf,
+  removeRebuiltStore,
+} from "../../storage/sqlite/file/rebuilt-store.ts";
+import { readStoredIndex } from "../../storage/sqlite/file/stored-index.ts";
+import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import { type KeptLogFacts, type KeptLogPlan, planKeptLog } from "../plan/plan.ts";
+import { type EarlierState, incompatibleSourceFailure, loadEarlierState } from "../sources/earlier-state.ts";
+import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
+
+const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
+
+const scratchDirectoryOf = ({ directory }: ReplicaLog): string => rebuildDirectoryOf(directory);
+const removeScratch = ({ directory }: ReplicaLog): void => removeRebuiltStore(directory);
+
+interface RebuildTarget {
+  readonly data: string;
+  readonly engineUrl?: string | undefined;
+  /** If set, only this replica's database is built. The caller must install or remove it (rebuilt-store.ts). */
+  readonly runningReplica?: string;
+}
+
+/**
+ * Rebuilds the replicas' databases from `source`: a backup file, an archive, or a replica's log that was never
+ * compacted. The caller must hold the lock of the data directory. If the newest log cannot be replayed onto the source,
+ * throws `CommandFailure` and changes nothing.
+ */
+export async function rebuildDatabases(
+  source: string,
+  { data, engineUrl, runningReplica }: RebuildTarget,
+  output: RestoreOutput,
+): Promise<void> {
+  const origin = readMarketOrigin(data);
+  if (engineUrl !== undefined) await requireEngineHasMarketLog(engineUrl, origin.cluster);
+  output.progress.begin("reading the log");
+  const logs = (await listReplicaLogs(data, engineUrl)).filter(
+    ({ directory }) => runningReplica === undefined || basename(directory) === runningReplica,
+  );
+  const uncompactedLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
+  const first = uncompactedLog ?? present(logs[0], "a replica");
+  const facts = factsOf(first);
+  const plan = planKeptLog({ ...facts, state: uncompactedLog ? "none" : "unread" });
+  if (plan === "compacted")
+    throw usageFailure(
+      `The database cannot be rebuilt from the log ${source} alone, because the entries up to ${facts.base} have been compacted away.`,
+      "Restore from a backup or the archive instead.",
+    );
+  if (plan !== "keep")
+    throw new CommandFailure(
+      exitCodes.verification,
+      `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
+      [
+        "Start the market, which then reports how to rescue its database. Or restore into an empty directory without --keep-log.",
+      ],
+    );
+  const neededThrough = Math.max(...logs.map(({ base }) => base.index));
+  const market = {
+    data,
+    origin,
+    readLog: first.read,
+    neededThrough,
+    hasUniqueTerms: engineUrl !== undefined,
+  };
+  try {
+    const state = await retryIfPruned(() => {
+      logs.forEach(removeScratch);
+      return withNewStore(
+        scratchDirectoryOf(first),
+        first.identity,
+        createFullDiskNotifier(data),
+        async (store) =>
+          uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
+      );
+    }, output.say);
+    const replay = await planReplay(state, first, facts);
+    if (replay !== "keep") {
+      const why = describeMismatch(replay, state, first);
+      throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
+    }
+    if (runningReplica !== undefined) return;
+    for (const log of logs) {
+      // Skip a replica whose log cannot be replayed onto the restored state. Once the market starts, that replica
+      // copies a peer's state if it needs to.
+      if (log === first || (await planReplay(state, log)) !== "keep") continue;
+      await duplicateStoreForReplica(
+        scratchDirectoryOf(first),
+        scratchDirectoryOf(log),
+        log.identity.replica,
+      );
+      output.print(installDatabase(log, state));
+    }
+    output.print(installDatabase(first, state));
+  } finally {
+    if (runningReplica === undefined) logs.forEach(removeScratch);
+  }
+}
+
+async function requireEngineHasMarketLog(url: string, cluster: string): Promise<void> {
+  const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
+  const record = await withEngine(url, (engine) => engine.read());
+  if (record === undefined || isOtherMarketsLog(record, cluster))
+    throw usageFailure(
+      "The etcd or PostgreSQL at the --log address does not have the log of this market.",
+      "Give --log the same address as for `up`.",
+    );
+}
+
+/** Whether the log has lost its last entries. The replica's database may then hold the only copy of the newest orders. */
+function isLogTruncated({ directory, last }: ReplicaLog): boolean {
+  try {
+    return last.index === 0 || last.index < readStoredIndex(directory);
+  } catch (error) {
+    if (error instanceof OperatingFailure) return false;
+    throw error;
+  }
+}
+
+const factsOf = (log: ReplicaLog): Omit<KeptLogFacts, "state"> => ({
+  base: log.base.index,
+  last: log.last.index,
+  isTruncated: isLogTruncated(log),
+});
+
+async function planReplay(state: EarlierState, log: ReplicaLog, facts = factsOf(log)): Promise<KeptLogPlan> {
+  const planIf = (sharesHistory: boolean): KeptLogPlan =>
+    planKeptLog({ ...facts, state: { ...state, sharesHistory } });
+  // The log is searched only if that can change the plan.
+  return planIf(planIf(true) === "keep" && (await sharesHistoryWithLog(state, log)));
+}
+
+function describeMismatch(plan: KeptLogPlan, { index }: EarlierState, { base, last }: ReplicaLog): string {
+  if (plan === "too-old") return `ends at entry ${index}, but the log begins only at entry ${base.index + 1}`;
+  if (plan === "too-new") return `ends at entry ${index}, but the log ends at entry ${last.index} already`;
+  return "is from a copy of this market with another history";
+}
+
+/**
+ * Whether the restored state and the replica's log belong to the same history. Compares timestamps as well as terms,
+ * because a diverged copy of a data directory reuses the same indexes and terms.
+ */
+async function sharesHistoryWithLog(
+  { index, term, time }: EarlierState,
+  { base, read }: ReplicaLog,
+): Promise<boolean> {
+  if (index === base.index) return term === base.term;
+  // A state written under rules version 1 has the time 0, because that version records no time. Skip the time check for
+  // it.
+  let [hasTerm, hasTime] = [false, time === 0];
+  // Look for a log entry whose timestamp equals the state's time. Normally that is the state's last entry, so try it
+  // first. If the system clock was set back, it is an earlier entry, so then search the whole log.
+  for (const from of [index, 0]) {
+    await read(from, (entry) => {
+      const isLast = entry.index === index;
+      hasTerm ||= isLast && entry.term === term;
+      hasTime ||=
+        entry.payload.length === 0 ? isLast : decodeLogEntry(entry.payload, entry.index).at === time;
+      return !isLast;
+    });
+    if (hasTerm && hasTime) return true;
+  }
+  return false;
+}
+
+function dataLossNote(
+  { index }: EarlierState,
+  { directory, last }: ReplicaLog,
+  data: string,
+): string | undefined {
+  if (index > last.index) return undefined;
+  return `That market would lack all later orders. \`bazaar log show ${basename(directory)} --uncommitted --data ${quoteForShell(data)}\` lists the commands that the log still has.`;
+}
+
+/** Moves the database from the scratch directory into place, and returns a message for the operator. */
+function installDatabase({ directory, last }: ReplicaLog, { index }: EarlierState): string {
+  const quarantined = installRebuiltStore(directory, false);
+  const kept = quarantined === undefined ? "" : ` The old one is kept as ${quarantined.file}.`;
+  return `${basename(directory)} has a new database as of entry ${index}, and its log continues to entry ${last.index}.${kept}\n`;
+}

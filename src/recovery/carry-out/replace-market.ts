@@ -1,0 +1,80 @@
+/** `restore --replaces`: seals the log of a market on etcd or PostgreSQL, in favor of a restored market. */
+
+import { type Command, schema } from "../../app/schema.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { externalLogReader } from "../../processes/inspection/stored-log.ts";
+import {
+  pollForLeaderActivity,
+  readReplaceableLog,
+  sealLog,
+} from "../../processes/supervisor/hosts/shared-market.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
+import type { LogRecord } from "../../replication/external/port/engine.ts";
+import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import { planReplacement, type ReplacementFacts } from "../plan/plan.ts";
+import type { RestoreTarget } from "./restore-market.ts";
+import type { RestoreSource } from "./restore-source.ts";
+
+/** The commands that front-ends submit without a request. */
+const routineKinds: readonly string[] = ["start-access", "report-webhooks", "open-session", "acknowledge"];
+
+const isRequest = (command: Command): boolean =>
+  schema.kindOf(command).from !== "leader" && !routineKinds.includes(command.kind);
+
+async function gatherReplacementFacts(
+  url: string,
+  record: LogRecord,
+  readSourceEnd: () => Promise<number>,
+): Promise<ReplacementFacts> {
+  if (record.replacedBy !== undefined) return { log: "sealed", requests: "unknown" };
+  if (await pollForLeaderActivity(url, record)) return { log: "running", requests: "unknown" };
+  const lastIndex = await readSourceEnd();
+  let requests = 0;
+  const base = await externalLogReader(url)(lastIndex + 1, ({ index, payload }) => {
+    const commands = payload.length === 0 ? [] : decodeLogEntry(payload, index).commands;
+    requests += commands.filter(isRequest).length;
+    return true;
+  });
+  const isTrimmed = record.baseBytes > 0 && base.index > lastIndex;
+  return { log: "stopped", requests: isTrimmed ? "unknown" : requests };
+}
+
+/**
+ * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its clients' requests. Returns the function that seals
+ * its log, to be called with the restored market.
+ */
+export async function prepareReplacement(
+  url: string,
+  { origin, lastIndexOf }: RestoreSource,
+): Promise<RestoreTarget["beforeCompletion"]> {
+  const { cluster, record } = await readReplaceableLog(url, origin);
+  const facts = await gatherReplacementFacts(url, record, () => lastIndexOf(cluster));
+  const plan = planReplacement(facts);
+  if (plan === "sealed")
+    throw usageFailure(
+      "An earlier restore has replaced the market of --replaces. Nothing was restored, because that restore's market may still sell.",
+      "Give --replaces the address of that market. If it was never started, delete its data directory, and leave --replaces out.",
+    );
+  if (plan === "running")
+    throw usageFailure(
+      "The market of --replaces is still running. Nothing was restored, because both markets would sell the same units.",
+      "Run `bazaar down` on each of its hosts, and restore again.",
+    );
+  if (plan !== "seal")
+    throw usageFailure(
+      `The log of --replaces ${facts.requests === "unknown" ? "may have requests" : `has ${countWithNoun(facts.requests, "request")}`} that the backup or archive lacks. Nothing was restored, because they may be orders, refunds, erasures or revocations, and nothing would remain of them.`,
+      "Start one of its hosts with --archive, on a --port that clients do not use, until `status` shows that the archive is not behind. Then stop it, and restore from that archive.",
+      "To lose them instead, leave --replaces out.",
+    );
+  return async ({ file }) => {
+    if (await sealLog(url, record, file.cluster).catch(() => false)) return;
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The restore was not completed, because the log of --replaces could not be sealed. Its market has run meanwhile, another restore has replaced it, or its engine did not answer.",
+      [
+        "If another restore has succeeded, join that market with an empty directory.",
+        "Otherwise check the engine, run `bazaar down` on each old host, and restore again, with a new name in --log.",
+      ],
+    );
+  };
+}

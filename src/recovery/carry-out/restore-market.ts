@@ -1,0 +1,86 @@
+/** Creates a market from a backup or an archive, for `restore`, `recover` and `up --auto-restore`. */
+
+import { restoreMarket } from "../../app/schema.ts";
+import { webhooksTable } from "../../features/webhooks/tables.ts";
+import { marketState } from "../../market/state/market.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
+import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import {
+  createRestoredCluster,
+  type OpenedCluster,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import {
+  beginLogOnEngine,
+  createRestoredReplicas,
+  type FilledStoreState,
+} from "../../storage/backup/restored-replicas.ts";
+import type { Store } from "../../storage/store/port.ts";
+import { applyProtectingCommands } from "../carry-over/protecting-commands.ts";
+import { printLosses, protectionWarning } from "../report/restore-text.ts";
+import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
+import type { RestoreSource } from "./restore-source.ts";
+
+export interface RestoreTarget {
+  /** The target data directory. It must be locked, and must not contain a market. */
+  readonly directory: string;
+  readonly log: { readonly engine: Engine; readonly url?: string | undefined };
+  readonly host: HostIdentity | undefined;
+  /** The number of order replicas. The default is the number that the original market was created with. */
+  readonly orders: string | undefined;
+  /** Whether to make a copy for tests, which has no webhooks and never uses an archive. */
+  readonly isStaging?: boolean;
+  /** Replaces the step that begins a new log in etcd or PostgreSQL. */
+  readonly beginLog?: () => Promise<void>;
+  /** The last step. If it fails, the restore counts as interrupted, and cannot be started. */
+  readonly beforeCompletion?: ((cluster: OpenedCluster) => Promise<void>) | undefined;
+}
+
+export async function restoreInto(
+  { directory, log, host, orders, isStaging, beginLog, beforeCompletion }: RestoreTarget,
+  { origin, fill, isForked = false }: RestoreSource,
+  { say, progress }: RestoreOutput,
+): Promise<void> {
+  const cluster = {
+    orders: Number(orders ?? origin.replicas),
+    secret: origin.secret,
+    host,
+    beforeCompletion,
+  };
+  await createRestoredCluster(directory, cluster, log.engine, async (replicas) => {
+    storeTokenHash(directory, origin.tokenHash);
+    const { state, restoration } = await createRestoredReplicas(
+      replicas,
+      (store) =>
+        fill(store)
+          .then((filled) => (isStaging ? removeWebhooks(filled, store) : filled))
+          .finally(() => progress.begin("writing the replicas")),
+      createFullDiskNotifier(directory),
+      log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
+    );
+    if (!isStaging) printLosses(restoration, isForked, say);
+    const warning = protectionWarning(origin, state);
+    if (warning !== undefined) say(`Warning: ${warning}`);
+    return {
+      market: state.definition,
+      restorations: [...origin.restorations, restoration],
+      ...(isStaging && { isStaging }),
+    };
+  });
+}
+
+/** Every restore pauses the webhooks, but `doctor` then advises resuming them, and their receivers are the real shop's. */
+async function removeWebhooks(filled: FilledStoreState, store: Store): Promise<FilledStoreState> {
+  const restored = {
+    market: restoreMarket(filled.state),
+    store,
+    last: filled.base,
+    atMs: filled.state.counters.time,
+  };
+  const removals = rowsIn(filled.state, webhooksTable).map(({ id }) => ({
+    kind: "remove-webhook",
+    webhook: id,
+  }));
+  await applyProtectingCommands(restored, removals);
+  return { ...filled, state: marketState(restored.market), base: restored.last };
+}

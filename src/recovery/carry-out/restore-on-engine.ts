@@ -1,0 +1,75 @@
+/**
+ * Replaces the market at an engine's address by a restored one. Everything is prepared first, and one compare-and-swap
+ * of the log's record completes it. After a crash before that, the old market is unchanged, and `recover` can run again.
+ */
+import { join } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { logIndex, replicaId, term } from "../../lib/units.ts";
+import { externalLogReader } from "../../processes/inspection/stored-log.ts";
+import {
+  type OpenedCluster,
+  orderReplicaName,
+  writeClusterFile,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import { recordReplaced, replaceMarket } from "../../processes/supervisor/hosts/shared-market.ts";
+import type { EntryId } from "../../replication/log/port.ts";
+import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
+import { backUpFiles } from "../../storage/backup/back-up-files.ts";
+import type { RestoreOutput } from "../sources/restore-progress.ts";
+import { storeAccepted } from "../survey/accepted-losses.ts";
+import { originOf, type Survey } from "../survey/survey.ts";
+import { type RestoreTarget, restoreInto } from "./restore-market.ts";
+import type { RestoreSource } from "./restore-source.ts";
+
+export async function restoreOnEngine(
+  { start, cluster: old, record }: Survey,
+  target: RestoreTarget,
+  source: RestoreSource,
+  output: RestoreOutput,
+): Promise<void> {
+  const [url, { location }, { directory }] = [present(start.engineUrl, "an engine"), start, target];
+  let base: EntryId = { index: logIndex(0), term: term(0) };
+  const fill: RestoreSource["fill"] = async (store) => {
+    const filled = await source.fill(store);
+    // The new log begins above the old one's chunks, which ordinary trimming then removes.
+    base = { ...filled.base, index: logIndex(Math.max(filled.base.index, record?.last ?? 0) + 1) };
+    await store.flush();
+    await (await store.beginCopy()).install(base.index, base.term, filled.state);
+    return { ...filled, base };
+  };
+  const beforeCompletion = async (restored: OpenedCluster): Promise<void> => {
+    const [{ cluster, replicas }, { tokenHash }] = [restored.file, source.origin];
+    await target.beforeCompletion?.(restored);
+    if (location !== undefined) {
+      // The losing side stays restorable. This may fork the source's folder, so it comes after the source was read.
+      const tail =
+        old && record && (await archiveLogTail(location, old.file.cluster, externalLogReader(url)));
+      if (tail) await storeAccepted(start, cluster, [tail]);
+      // Unless the swap follows, the full copy only repeats its source, and must not count as another history.
+      await storeAccepted(start, old?.file.cluster, [`${cluster}@${base.index}`]);
+      const replica = replicaId(present(replicas?.[0], "a replica").id);
+      const files = { directory: join(directory, orderReplicaName(replica)), identity: { cluster, replica } };
+      const origin = { ...originOf(restored), ...(tokenHash !== undefined && { tokenHash }) };
+      await seedArchive(location, origin, (copy) =>
+        backUpFiles(files, origin, copy, new AbortController().signal),
+      );
+    }
+    const replaced = [record?.cluster, old?.file.cluster, source.origin.cluster];
+    await recordReplaced(
+      url,
+      cluster,
+      replaced.filter((id) => id !== undefined),
+    );
+    // With this file, the next start finds the market after a crash that follows the swap. In the data directory itself,
+    // it would keep `recover` from running again after a failed swap.
+    if (directory !== start.data) writeClusterFile(directory, restored.file);
+    if (await replaceMarket(url, record, { ...restored, base, tokenHash })) return;
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The market was not replaced, because a host or another recovery has written to its log meanwhile.",
+      ["Stop every host, and run `bazaar recover` again."],
+    );
+  };
+  await restoreInto({ ...target, beginLog: async () => {}, beforeCompletion }, { ...source, fill }, output);
+}

@@ -1,0 +1,220 @@
+/** The source of a restore: a backup file or an archive. */
+
+import { rmSync } from "node:fs";
+import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { parseUntilFlag } from "../../lib/command-line/time-flag.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { logIndex, position, term } from "../../lib/units.ts";
+import { marketState } from "../../market/state/market.ts";
+import {
+  describeSpans,
+  lastArchivedIndex,
+  restorableSpans,
+} from "../../storage/archive/maintenance/inventory.ts";
+import { isUrl } from "../../storage/archive/objects/location.ts";
+import {
+  findArchivedMarket,
+  parseTimelineLocation,
+  readCurrentMetadata,
+} from "../../storage/archive/reading/find-market.ts";
+import { withScratchStore } from "../../storage/archive/reading/newest-state.ts";
+import { findRelatedHistories } from "../../storage/archive/reading/related-histories.ts";
+import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
+import { fillStore } from "../../storage/backup/restore.ts";
+import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
+import { newRestoration } from "../../storage/backup/restored-state.ts";
+import type { Store } from "../../storage/store/port.ts";
+import {
+  type ArchiveRestoreOptions,
+  fillFromArchive,
+  findStartingCopy,
+  replayToRestorePoint,
+  untilNewest,
+} from "../carry-over/restore-archive.ts";
+import { parseUndoFlag } from "../carry-over/undo-flag.ts";
+import { reportCarriedOver } from "../report/carry-over-report.ts";
+import { DroppedHistoryWriter } from "../report/dropped-files.ts";
+import { describeState, preservedCommandsLine } from "../report/restore-text.ts";
+import { isArchiveLocation, openBackupFile } from "../sources/backup-file.ts";
+import { findArchiveDamage } from "../sources/check-archive.ts";
+import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
+
+/**
+ * A backup file or archive to restore from. `check` verifies it, and `fill` loads it into a store. Either way, a
+ * summary of its contents is printed, and damage causes a `CommandFailure`.
+ */
+export interface RestoreSource {
+  readonly origin: MarketOrigin;
+  /** Whether the market has other histories, which may have parted from this one before its end. */
+  readonly isForked?: boolean;
+  /** The newest log index that the source has of the market with this id, whatever time is restored; 0 for none. */
+  lastIndexOf(cluster: string): Promise<number>;
+  check(): Promise<void>;
+  fill(store: Store): Promise<FilledStoreState>;
+  close?(): Promise<void>;
+}
+
+type SourceFlags = Pick<ArchiveRestoreOptions, "served" | "isTemporary"> & {
+  readonly data: string;
+  readonly until: string | undefined;
+  readonly check?: boolean;
+  readonly undo?: readonly string[];
+};
+
+export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
+  if (isArchiveLocation(path)) return openArchiveSource(path, flags, output);
+  if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, output);
+  throw usageFailure(
+    `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
+    "Give the directory or URL that was passed to `up --archive`.",
+  );
+}
+
+async function openBackupFileSource(
+  path: string,
+  { print, progress }: RestoreOutput,
+): Promise<RestoreSource> {
+  const { file, backup } = await openBackupFile(path, progress);
+  const { origin, contents, state } = backup;
+  print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
+  return {
+    origin,
+    lastIndexOf: async (cluster) => (cluster === origin.cluster ? contents.index : 0),
+    check: () => Promise.resolve(),
+    async fill(store) {
+      const restoration = { ...newRestoration(state.counters), accepted: {} };
+      const base = { index: logIndex(contents.index), term: term(contents.term) };
+      return {
+        state: await fillStore(progress.trackFile(file, "restoring"), backup, restoration, store),
+        base,
+        restoration,
+      };
+    },
+    close: () => file.close(),
+  };
+}
+
+const newFullCopyAdvice =
+  "If the market still runs, `bazaar archive copy` repairs the archive with a new full copy.";
+
+async function openArchiveSource(
+  location: string,
+  { until, data, check, undo = [], served, isTemporary }: SourceFlags,
+  { print, say, progress }: RestoreOutput,
+): Promise<RestoreSource> {
+  const warn = (line: string): void => say(`Warning: ${line}`);
+  const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
+  const found = await findArchivedMarket(location);
+  const archive = { ...found, ...progress.trackArchive(found) };
+  const directory = resolve(data);
+  const restore: ArchiveRestoreOptions = {
+    archive,
+    untilMs,
+    served,
+    isTemporary,
+    undo: parseUndoFlag(undo),
+    warn,
+    scratch: join(directory, "newest.tmp"),
+    onFull: createFullDiskNotifier(directory),
+  };
+  // The printed time ranges show gaps from damaged objects only with `--check`, because only then is every object in
+  // the archive read.
+  const damaged = check ? await findArchiveDamage(archive) : undefined;
+  const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
+  const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
+  const spans = restorableSpans({ ...archive.inventory, copies, segments });
+  if (!isTemporary)
+    for (const line of describeSpans(spans, archive.inventory.segments.at(-1)?.last ?? 0)) print(`${line}\n`);
+  /**
+   * Rethrows an error with the advice to take a new full copy. The advice is added only if the newest state was
+   * requested, because a new copy cannot make earlier points in time restorable.
+   */
+  const adviseCopy = (error: unknown): never => {
+    if (!(error instanceof CommandFailure) || untilMs !== untilNewest) throw error;
+    throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
+  };
+  const copy = await findStartingCopy(restore).catch(adviseCopy);
+  const { tokenHash, ...rest } = copy.backup.origin;
+  const current = await readCurrentMetadata(archive.objects);
+  if (current === undefined)
+    warn(
+      "The archive's market.json is missing or damaged, so the restored market may not know your current BAZAAR_TOKEN. If you have set or changed that variable since the archive's full copy, set it when you start the restored market.",
+    );
+  const origin = { ...rest, ...(current ?? (tokenHash && { tokenHash })) };
+  const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
+  return {
+    origin,
+    isForked: found.timeline !== undefined,
+    async lastIndexOf(cluster) {
+      if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
+      const { folder } = found.timeline ? parseTimelineLocation(location) : { folder: location };
+      const beside = `${dirname(isUrl(folder) ? folder : resolve(folder))}/${cluster}`;
+      return await findArchivedMarket(beside).then(
+        ({ inventory }) => lastArchivedIndex(inventory),
+        (error: unknown) => {
+          // That market has no folder. A failure of the storage is another kind of error.
+          if (error instanceof CommandFailure) return 0;
+          throw error;
+        },
+      );
+    },
+    async check() {
+      const damage = [
+        ...(damaged ?? (await findArchiveDamage(archive))).values(),
+        ...(current === undefined ? ["market.json"] : []),
+      ];
+      for (const line of damage) print(`damaged     ${line}\n`);
+      const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
+      const trial = { ...restore, scratch, onFull: exitOnFullDisk(scratch) };
+      const { market, atMs } = await withScratchStore(trial, (store) =>
+        replayToRestorePoint(trial, copy, store),
+      ).catch(adviseCopy);
+      print(describeState(origin, marketState(market), moment(atMs)));
+      if (damage.length === 0) return;
+      throw new CommandFailure(
+        exitCodes.verification,
+        "The archive is damaged. The state shown above can still be restored, but some earlier points in time may be lost. This was only a check: nothing was restored.",
+        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [newFullCopyAdvice],
+      );
+    },
+    async fill(store) {
+      const files = new DroppedHistoryWriter(directory, copy.backup.state.definition);
+      let dropped = "";
+      const onNewest: ArchiveRestoreOptions["onNewest"] = (shared) => {
+        dropped = files.finish(restore.scratch, shared);
+      };
+      const accepted = await readAcceptedLosses(archive.objects);
+      const related = await findRelatedHistories(location, origin, accepted, warn);
+      const relatives = related.map((each) => ({ ...each, ...progress.trackArchive(each) }));
+      const filled = await fillFromArchive(
+        { ...restore, relatives, accepted, dropped: files, onNewest },
+        copy,
+        store,
+      );
+      const { state, restoration, atMs } = filled;
+      const counters = { ...state.counters, position: position(restoration.backupPosition) };
+      const later =
+        preservedCommandsLine(filled.kept) + dropped + (await reportCarriedOver(directory, filled));
+      print(
+        describeState(origin, { ...state, counters }, moment(isTemporary ? counters.time : atMs)) + later,
+      );
+      return filled;
+    },
+  };
+}
+
+/**
+ * Exits if the disk fills up during `restore --check`. Checks run unattended, so they must fail instead of waiting for
+ * space.
+ */
+const exitOnFullDisk = (scratch: string) => (): never => {
+  rmSync(scratch, { recursive: true, force: true });
+  process.stderr.write(
+    `The check needs space for the market's database, but ${tmpdir()} is full. Set TMPDIR to another directory.\n`,
+  );
+  return process.exit(exitCodes.failure);
+};

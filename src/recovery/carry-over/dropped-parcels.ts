@@ -1,0 +1,191 @@
+/**
+ * Finds shipped parcels that belong to no order of the restored market. A restore drops the orders placed after the
+ * restore point, but their goods may already have been shipped.
+ */
+
+import { itemsToImport } from "../../app/reserved-stock.ts";
+import type { JournalChange } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { formatHash, type Hash128 } from "../../lib/hash128.ts";
+import type { ItemId, OrderNumber, Position } from "../../lib/units.ts";
+import { unitsByLine } from "../../market/changes/order-units.ts";
+import { shelvesOfUnits } from "../../market/changes/parcel-parts.ts";
+import { stockAt, stockByLocation } from "../../market/items/item-stock.ts";
+import { itemWithId } from "../../market/state/market.ts";
+import { eventsOfKind, type RecordedEvent } from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
+import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import { findOrderRequests, type KeyedRequest } from "./carried-requests.ts";
+import {
+  type LaterChange,
+  orderSurvivesRestore,
+  originalPosition,
+  readChangeOrigins,
+} from "./later-changes.ts";
+
+export interface ShippedUnits {
+  readonly id: ItemId;
+  readonly quantity: number;
+  /**
+   * The locations that the units may have come from. The shipping location is listed first. The others lost stock after
+   * the restore point, so they may have transferred units to it.
+   */
+  readonly locations: readonly string[];
+}
+
+export interface DroppedParcel {
+  /**
+   * The log position at which the shipment was first recorded. An earlier restore may since have copied it to another
+   * position (see later-changes.ts).
+   */
+  readonly origin: Position;
+  readonly order: OrderNumber;
+  readonly atMs: number;
+  /** The hold that became the parcel's order. */
+  readonly hold?: Hash128 | undefined;
+  /** The request that placed the parcel's order, if the order did not come from a hold. */
+  readonly request?: KeyedRequest | undefined;
+  /** Whether the parcel's fulfillment was cancelled, so that it never left. */
+  readonly isCancelled?: boolean;
+  /** The parcel's units, except those that were returned and restocked. */
+  readonly parts: readonly ShippedUnits[];
+}
+
+export interface DroppedShipping {
+  readonly parcels: readonly DroppedParcel[];
+  /**
+   * The ids of the holds whose units went back into stock. Those units may then have been shipped for another order.
+   */
+  readonly abandonedHolds: readonly string[];
+}
+
+/** Tracks how each hold ended in the part of the history that the restore drops. */
+class HoldOutcomes {
+  readonly holdsByOrder = new Map<OrderNumber, Hash128>();
+  readonly abandonedHoldIds = new Set<string>();
+
+  add(change: JournalChange): void {
+    if (change.kind === "order-cancelled") this.#markAbandoned(this.holdsByOrder.get(change.order.number));
+    if (change.kind === "units-returned") this.#markAbandoned(this.holdsByOrder.get(change.order));
+    if (change.kind === "hold-ended" || change.kind === "hold-retaken" || change.kind === "hold-changed") {
+      const { hold, end } = change.hold;
+      if (end?.order === undefined) this.#markAbandoned(hold);
+      else this.holdsByOrder.set(end.order, hold);
+    }
+  }
+
+  #markAbandoned(hold: Hash128 | undefined): void {
+    if (hold !== undefined) this.abandonedHoldIds.add(formatHash(hold));
+  }
+}
+
+/**
+ * Finds the shipped parcels of orders that the restore drops. `moment` is the market's state at the restore point, and
+ * `source` is a later state. `shared` is the last log position that both states have in common.
+ */
+export async function findDroppedParcels(
+  moment: ReplayedMarket,
+  source: ReplayedMarket,
+  shared: Position,
+): Promise<DroppedShipping> {
+  const found: (DroppedParcel & { readonly placed: Position })[] = [];
+  const holds = new HoldOutcomes();
+  const itemCount = moment.market.items.length;
+  const imported = itemsToImport(moment.market);
+  // The highest item id that means the same item in `moment` and in `source`. In the restored market, a higher id
+  // either does not exist or belongs to a different item.
+  let lastSharedItem = itemCount + imported.length;
+  for await (const row of readChangesAfter(source, shared)) {
+    for (const change of row.changes) {
+      holds.add(change);
+      if (change.kind === "item-added" && change.item.name !== imported[change.item.id - itemCount - 1])
+        lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
+      if (change.kind !== "order-fulfilled") continue;
+      const { order } = change;
+      const state = present((await source.store.ordersNumbered([order]))[0], "a shipped order");
+      if (await orderSurvivesRestore(moment, state)) continue;
+      const parts = unreturnedUnits(change, state)
+        .filter(({ id }) => id <= lastSharedItem)
+        .map((part) => ({
+          ...part,
+          locations: [...part.locations, ...locationsWithReducedStock(moment, source, part.id)],
+        }));
+      found.push({
+        origin: originalPosition(row),
+        order,
+        atMs: row.at,
+        hold: holds.holdsByOrder.get(order),
+        parts,
+        placed: state.order.position,
+        isCancelled: eventsOfKind(state, "fulfillment-cancelled").some(({ id }) => id === change.id),
+      });
+    }
+  }
+  const positions = found
+    .flatMap(({ hold, placed }) => (hold === undefined ? placed : []))
+    .sort((a, b) => a - b);
+  const requests = await findOrderRequests(source.store, positions, shared);
+  const parcels = found.map(({ placed, ...parcel }) => ({ ...parcel, request: requests.get(placed) }));
+  return { parcels, abandonedHolds: [...holds.abandonedHoldIds] };
+}
+
+/**
+ * Returns the locations where the item's stock was reduced other than by orders. Compares the restore point (`moment`)
+ * with the later state (`source`).
+ */
+function locationsWithReducedStock(
+  moment: ReplayedMarket,
+  source: ReplayedMarket,
+  id: ItemId,
+): readonly string[] {
+  const item = moment.market.items[id - 1];
+  return (item === undefined ? [] : stockByLocation(item))
+    .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
+    .map(({ location }) => location);
+}
+
+function unreturnedUnits(
+  parcel: Pick<RecordedEvent<"order-fulfilled">, "id" | "location" | "parts">,
+  state: OrderState,
+): readonly ShippedUnits[] {
+  // A shipped unit counts as gone, unless it was returned and restocked.
+  const returns = (state.returns ?? []).map((row) => ({
+    ...row,
+    lines: row.lines.filter(({ fulfilled }) => row.restocked || !fulfilled),
+  }));
+  return unitsByLine({ ...state, returns })
+    .map(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === parcel.id))
+    .flatMap((ranges, line) => shelvesOfUnits(state.order, parcel, line, ranges))
+    .map(({ id, quantity, location }) => ({ id, quantity, locations: [location] }));
+}
+
+/**
+ * Finds the units of a shipment that left the warehouse but could not be recorded on the restored order. That happens
+ * when a restore carries over a shipment, but the order's units are already shipped or cancelled.
+ */
+export async function findUnrecordedParcel(
+  restored: ReplayedMarket,
+  later: LaterChange,
+): Promise<DroppedParcel | undefined> {
+  const { change, origin, row, source } = later;
+  if (change.kind !== "order-fulfilled") return undefined;
+  const { order, texts } = change;
+  const state = present((await restored.store.ordersNumbered([order]))[0], "a surviving order");
+  const origins = await readChangeOrigins(restored, order);
+  // Fulfillments with the same tracking text are taken to describe the same physical parcel.
+  const records = eventsOfKind(state, "order-fulfilled").filter(
+    (each) =>
+      origins.get(each.position) === origin ||
+      (texts?.tracking !== undefined && each.texts?.tracking === texts.tracking),
+  );
+  const recorded = new Map<ItemId, number>();
+  for (const { id, quantity } of records.flatMap((each) => unreturnedUnits(each, state)))
+    recorded.set(id, (recorded.get(id) ?? 0) + quantity);
+  const parts = unreturnedUnits(change, source).flatMap((part) => {
+    const quantity = part.quantity - (recorded.get(part.id) ?? 0);
+    recorded.set(part.id, Math.max(0, -quantity));
+    return quantity > 0 ? { ...part, quantity } : [];
+  });
+  return { origin, order, atMs: row.at, parts };
+}

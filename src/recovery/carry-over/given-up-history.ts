@@ -1,0 +1,188 @@
+/**
+ * Reads what a restore must keep from the history that it otherwise drops: the source market's history after the
+ * restore point, and the histories of related markets.
+ */
+
+import { isoTime } from "../../lib/iso-time.ts";
+import { type Position, position } from "../../lib/units.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
+import { isLostPosition, type PositionRanges, type Restoration } from "../../protocol/restoration.ts";
+import {
+  lastSharedPosition,
+  type NewestState,
+  readChangesAfter,
+  type ScratchOptions,
+  withNewestState,
+} from "../../storage/archive/reading/newest-state.ts";
+import { accountedForPositionRanges } from "../../storage/archive/reading/position-ranges.ts";
+import type { RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
+import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
+import { type DroppedPayment, findDroppedPayments } from "./dropped-payments.ts";
+import { findFork, forkWarnings, timeOfChange } from "./fork.ts";
+import {
+  findLaterChanges,
+  findRequestsBeyondDamage,
+  type LaterChange,
+  type UncarriedChange,
+} from "./later-changes.ts";
+import {
+  collectIrreversibleCommands,
+  collectProtectingCommands,
+  type DroppedHistorySink,
+  itemsHiddenLater,
+} from "./protecting-commands.ts";
+import { findUsedNumbers, type UsedNumbers } from "./used-numbers.ts";
+
+export interface HistoryReadOptions extends ScratchOptions {
+  warn(message: string): void;
+  /**
+   * What the operator chose not to carry over (`--undo`): groups of changes, order numbers, and ids of related markets.
+   */
+  readonly undo?: ReadonlySet<string>;
+  readonly dropped?: DroppedHistorySink;
+  /**
+   * Lets the caller of a point-in-time restore read the archive's newest state. Called after that state's database is
+   * closed, and before it is deleted from the directory `scratch`. Its changes after the position `shared` are dropped.
+   */
+  onNewest?(shared: Position): void;
+}
+
+export interface GivenUpHistory extends DroppedShipping {
+  readonly used: UsedNumbers;
+  /**
+   * Commands that protect the market or its customers, such as erasures of customer data. The restore must apply them.
+   */
+  readonly commands: readonly AnyCommand[];
+  readonly changes: readonly LaterChange[];
+  readonly payments: readonly DroppedPayment[];
+  /**
+   * The original log positions of the changes that the operator chose not to carry over. They are left out even if an
+   * earlier restore has already carried them over.
+   */
+  readonly dismissed?: readonly number[];
+  /** Whether this history made the change with this origin after a fork. The restored state may have another one there. */
+  isAfterFork?(origin: number): boolean;
+  /** The ranges of log positions that the restore has examined in this market's history. */
+  readonly branches: PositionRanges;
+  /**
+   * The client requests found after a damaged part of the archive, whose outcomes are unknown. Present only if the
+   * history could not be replayed to its end.
+   */
+  readonly beyondDamage?: readonly UncarriedChange[];
+}
+
+type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restoration[] };
+
+/** Another history that served customers. The restore gives it up as it does the time after a restore point. */
+export interface ServedHistory extends ArchivedHistory {
+  /** Its id in the market's archive, if it is there. */
+  readonly id?: string;
+  /** Whether it is known to have all entries of the restore's source. */
+  readonly continuesSource?: boolean;
+}
+
+async function readGivenUpHistory(
+  history: ArchivedHistory,
+  moment: ReplayedMarket,
+  end: NewestState,
+  shared = moment.market.position,
+): Promise<Omit<GivenUpHistory, "commands">> {
+  return {
+    used: await findUsedNumbers(history, end),
+    changes: await findLaterChanges(moment, end, shared),
+    payments: await findDroppedPayments(end, shared),
+    ...(await findDroppedParcels(moment, end, shared)),
+    branches: accountedForPositionRanges(history.restorations, end.market.position),
+    ...(end.problem !== undefined && {
+      beyondDamage: await findRequestsBeyondDamage(moment, history, end),
+    }),
+  };
+}
+
+/**
+ * Reads the later changes and shipments that a restore must keep from a related market. Markets are related if restores
+ * derived them from the same original. If the market cannot be read, this warns and returns `undefined`, so that the
+ * restore can continue.
+ */
+export function readRelatedHistory(
+  reading: HistoryReadOptions,
+  moment: ReplayedMarket,
+  relative: RelatedHistory,
+): Promise<GivenUpHistory | undefined> {
+  const { id, location, sharedThrough, dismissedUntilMs } = relative;
+  // The related market may descend from another timeline, which has other changes at the same positions.
+  const isRestored = async (at: number, atMs: number): Promise<boolean> =>
+    at <= sharedThrough && (await timeOfChange(moment, at)) === atMs;
+  return withNewestState(relative, reading, async (end) => {
+    const shared = position(await lastSharedPosition(end, isRestored));
+    const read = await readGivenUpHistory(relative, moment, end, shared);
+    const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
+    const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
+    const own = [...changes, ...read.parcels].filter(({ origin }) => origin > begunAfter);
+    const dismissed = own
+      .filter(({ atMs }) => reading.undo?.has(id) || atMs <= dismissedUntilMs)
+      .map(({ origin }) => origin);
+    let orders = 0;
+    for await (const row of readChangesAfter(end, shared))
+      orders += row.changes.filter(({ kind }) => kind === "order-placed").length;
+    const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
+    const carried =
+      own.length > dismissed.length
+        ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
+        : "";
+    reading.warn(
+      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
+    );
+    const payments = read.payments.filter(({ origin }) => origin <= begunAfter || !reading.undo?.has(id));
+    return { ...read, payments, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
+  }).catch((error: Error) => {
+    reading.warn(
+      `${location} shares a part of this market's history, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
+    );
+    return undefined;
+  });
+}
+
+export function readHistoryAfterRestorePoint(
+  reading: HistoryReadOptions,
+  moment: ReplayedMarket,
+  source: ServedHistory,
+): Promise<GivenUpHistory> {
+  const { warn, dropped, onNewest } = reading;
+  let shared = moment.market.position;
+  const keep = async (end: NewestState): Promise<GivenUpHistory> => {
+    if (end.problem !== undefined) {
+      warn(
+        `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
+      );
+    }
+    const fork = source.continuesSource ? undefined : await findFork(moment, source, end);
+    shared = fork?.position ?? shared;
+    for (const warning of fork ? await forkWarnings(moment, end, fork) : []) warn(warning);
+    // `collectProtectingCommands` erases customers' data from the state `end`, so the history must be read from that
+    // state first.
+    const read = await readGivenUpHistory(source, moment, end, shared);
+    const { commands, isComplete } = await collectProtectingCommands(
+      source,
+      moment,
+      end,
+      dropped,
+      fork && { ...fork, warn },
+    );
+    if (!isComplete)
+      warn(
+        "The archive has a gap after the restore point, so erasures of customers during that gap are lost. Erase those customers again.",
+      );
+    const revealed = itemsHiddenLater(moment.market, end.market);
+    if (revealed.length > 0)
+      warn(
+        `Items that were hidden after the restore point are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
+      );
+    const isAfterFork = (origin: number): boolean =>
+      origin > shared && !isLostPosition(source.restorations, origin);
+    return { ...read, commands, ...(fork && { isAfterFork }) };
+  };
+  return withNewestState(source, reading, keep, () => onNewest?.(shared));
+}

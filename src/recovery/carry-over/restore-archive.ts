@@ -1,0 +1,259 @@
+/** Restores an archive to its end, or to a point in time. */
+
+import { endImport, mayMakeOffers } from "../../app/reserved-stock.ts";
+import { restoreMarket } from "../../app/schema.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { counters, marketState } from "../../market/state/market.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
+import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
+import type { Segment } from "../../storage/archive/objects/segment.ts";
+import { clockStepMsMin } from "../../storage/archive/reading/clock-errors.ts";
+import { noUsableCopyFailure } from "../../storage/archive/reading/newest-state.ts";
+import {
+  accountedForPositionRanges,
+  maxPerKey,
+  rangesContain,
+} from "../../storage/archive/reading/position-ranges.ts";
+import type { RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
+import {
+  type ArchivedMarket,
+  findIntactCopy,
+  type IntactCopy,
+  type ReplayedMarket,
+  replayArchive,
+} from "../../storage/archive/reading/replay.ts";
+import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
+import { newRestoration, restoredAtMs, restoredState } from "../../storage/backup/restored-state.ts";
+import type { Store } from "../../storage/store/port.ts";
+import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
+import { keepPaymentsShared } from "./dropped-payments.ts";
+import {
+  type GivenUpHistory,
+  type HistoryReadOptions,
+  readHistoryAfterRestorePoint,
+  readRelatedHistory,
+  type ServedHistory,
+} from "./given-up-history.ts";
+import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./protecting-commands.ts";
+import { refuseShippedRequests } from "./shipped-requests.ts";
+import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
+import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
+
+export const untilNewest = Number.POSITIVE_INFINITY;
+
+export interface ArchiveRestoreOptions extends HistoryReadOptions {
+  readonly archive: ArchivedMarket;
+  /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
+  readonly untilMs: number;
+  readonly relatives?: readonly RelatedHistory[];
+  readonly served?: ServedHistory | undefined;
+  /** Whether `archive` was made only for this restore, so that its end says nothing about the market's archive. */
+  readonly isTemporary?: boolean | undefined;
+  /**
+   * Losses that the archived market's operator has already accepted (shipping/accepted.ts). For each other market, it
+   * gives the log index up to which that market's sales may be lost.
+   */
+  readonly accepted?: Readonly<Record<string, number>>;
+}
+
+const restoreFailure = (message: string, ...advice: string[]): CommandFailure =>
+  new CommandFailure(exitCodes.verification, message, advice);
+
+/** Finds the full copy from which the restore starts. Throws `CommandFailure` if no usable copy is old enough. */
+export async function findStartingCopy({
+  archive,
+  untilMs,
+  warn,
+}: ArchiveRestoreOptions): Promise<IntactCopy> {
+  const found = await findIntactCopy(archive, untilMs, warn);
+  if (found !== undefined) return found;
+  const next = archive.inventory.copies.find(({ atMs }) => atMs > untilMs);
+  if (next === undefined) throw noUsableCopyFailure();
+  throw restoreFailure(
+    `This market's archive does not reach back to ${isoTime(untilMs)}.`,
+    `The earliest time that can be restored from this market's folder is --until ${isoTime(next.atMs)}. If a restore created this market, the folder of the market before it may have earlier times.`,
+  );
+}
+
+/**
+ * Replays the archive up to the requested time. Throws `CommandFailure` if the archive has a gap or is damaged before
+ * that time.
+ */
+export async function replayToRestorePoint(
+  { archive, untilMs, warn }: ArchiveRestoreOptions,
+  copy: IntactCopy,
+  store: Store,
+): Promise<ReplayedMarket> {
+  const { problem, ...replayed } = await replayArchive(archive, copy, untilMs, store);
+  const isEarlier = ({ first, atMs }: Segment): boolean =>
+    first > replayed.last.index && atMs > 0 && atMs <= untilMs - clockStepMsMin / 2;
+  if (problem === undefined && archive.inventory.segments.some(isEarlier))
+    warn(
+      `The market's clock passed ${isoTime(untilMs)}, and was then set back. The restore ends where it first passed that time, and drops all later changes, even those that show an earlier time.`,
+    );
+  if (problem === undefined) return replayed;
+  const next = archive.inventory.copies.find(
+    ({ index, atMs }) => index > replayed.last.index && atMs > untilMs,
+  );
+  throw restoreFailure(
+    `The archive cannot be restored beyond ${isoTime(replayed.atMs)}: ${problem}.`,
+    `To accept the loss of later changes, restore it with --until ${isoTime(replayed.atMs)}.`,
+    ...(next === undefined ? [] : [`The next moment that can be restored is --until ${isoTime(next.atMs)}.`]),
+  );
+}
+
+export interface ArchiveRestoreResult extends FilledStoreState {
+  readonly atMs: number;
+  /**
+   * The kinds of commands that the restore added to preserve effects from after the restore point. Such commands erase
+   * customers or skip used order numbers, for example.
+   */
+  readonly kept: readonly string[];
+  readonly carried: CarryOverSummary;
+  readonly writtenOff: WriteOffResult;
+  /** Whether the archives of the source market and of all related markets (related-histories.ts) could be read to the end. */
+  readonly isComplete: boolean;
+}
+
+/** Fills an empty store with the initial state of the restored market. */
+export async function fillFromArchive(
+  restore: ArchiveRestoreOptions,
+  copy: IntactCopy,
+  store: Store,
+): Promise<ArchiveRestoreResult> {
+  const moment = await replayToRestorePoint(restore, copy, store);
+  const { histories, accepted, isComplete } = await readGivenUpHistories(restore, copy, moment);
+  const commands = [
+    ...commandsToSkipUsedNumbers(
+      moment.market,
+      histories.map(({ used }) => used),
+      restore.warn,
+    ),
+    ...histories.flatMap((history) => history.commands),
+  ];
+  const due = withoutKnownChanges(histories, copy.backup.origin.restorations, moment.market.position);
+  const restoration = newRestoration(counters(moment.market));
+  const state = restoredState(marketState(moment.market), restoration);
+  await store.flush();
+  await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
+  const restored = { ...moment, market: restoreMarket(state) };
+  // End any unfinished item import first. It locks the stock, and its new items must get their ids before the next step
+  // skips the ids that the lost history had used.
+  if (histories.length > 0) await applyRestoreCommands(restored, endImport(restored.market));
+  await applyProtectingCommands(restored, commands);
+  const corrections = await carryOverHistories(restored, due, restore.undo ?? new Set());
+  const carriedThrough = maxPerKey(histories.map(({ branches }) => branches));
+  return {
+    state: marketState(restored.market),
+    base: restored.last,
+    restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
+    atMs: moment.atMs,
+    kept: commands.map(({ kind }) => kind),
+    ...corrections,
+    isComplete,
+  };
+}
+
+/** Removes what the market has at `position`, what an earlier restore has handled, and what the operator has dismissed. */
+function withoutKnownChanges(
+  histories: readonly GivenUpHistory[],
+  restorations: readonly Restoration[],
+  position: number,
+): readonly GivenUpHistory[] {
+  const known = accountedForPositionRanges(restorations, position);
+  const carried = maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough));
+  const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
+  return histories.map(({ changes, parcels, payments, ...history }) => {
+    const isDue = ({ origin }: { readonly origin: number }): boolean =>
+      !rangesContain(history.isAfterFork?.(origin) ? carried : known, origin) && !dismissed.has(origin);
+    return {
+      ...history,
+      changes: changes.filter(isDue),
+      parcels: parcels.filter(isDue),
+      payments: payments.filter(isDue),
+    };
+  });
+}
+
+/**
+ * Carries over shipments, refunds and other order changes from the dropped histories to the restored market. Skips
+ * whatever the operator listed in `undo`.
+ */
+async function carryOverHistories(
+  restored: ReplayedMarket,
+  histories: readonly GivenUpHistory[],
+  undo: ReadonlySet<string>,
+): Promise<Pick<ArchiveRestoreResult, "carried" | "writtenOff">> {
+  const later = histories.flatMap(({ changes }) => changes);
+  const byOrigin = new Map(
+    histories.flatMap((history) => history.parcels).map((each) => [each.origin, each]),
+  );
+  const parcels = [...byOrigin.values()].filter(
+    ({ order, isCancelled }) => !isCancelled && !undo.has("fulfillments") && !undo.has(`${order}`),
+  );
+  const abandonedHolds = histories.flatMap((history) => history.abandonedHolds);
+  const beyondDamage = histories.flatMap((history) => history.beyondDamage ?? []);
+  // Writing off the shipped units of dropped orders may require freeing reserved units first. Pause offers meanwhile,
+  // so that waiting lists do not take those units. The market makes any postponed offers when it starts.
+  const pausesOffers = later.length + parcels.length > 0 && mayMakeOffers(restored.market);
+  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: true });
+  const outcomes = await carryOverChanges(restored, later, undo);
+  // Write off the shipped units of dropped orders only now, after later cancellations were repeated. A dropped order
+  // may have bought units that such a cancellation frees.
+  const writtenOff = await writeOffParcels(restored, { parcels, abandonedHolds }, outcomes);
+  if (pausesOffers) await applyRestoreCommand(restored, { kind: "set-offers", isPaused: false });
+  await refuseShippedRequests(restored, parcels);
+  await keepPaymentsShared(
+    restored,
+    histories.flatMap(({ payments }) => payments),
+  );
+  const { counts, uncarried } = summarizeCarryOver(outcomes);
+  return {
+    carried: { counts, uncarried: [...uncarried, ...writtenOff.uncarried, ...beyondDamage] },
+    writtenOff,
+  };
+}
+
+/**
+ * Reads the changes that the restore drops: the source market's after the restore point, and those of markets related
+ * to it by earlier restores. In the result, `accepted` says up to which log index each market is accounted for (see
+ * `Restoration`).
+ */
+async function readGivenUpHistories(
+  restore: ArchiveRestoreOptions,
+  copy: IntactCopy,
+  moment: ReplayedMarket,
+) {
+  const { archive, untilMs, relatives = [], served, isTemporary } = restore;
+  const { cluster, restorations } = copy.backup.origin;
+  const accepted = {
+    ...restore.accepted,
+    [archive.timeline?.id ?? cluster]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
+    ...(served?.id && { [served.id]: lastArchivedIndex(served.inventory) }),
+  };
+  const read: (GivenUpHistory | undefined)[] = [];
+  if (untilMs !== untilNewest && !served?.continuesSource) {
+    // The files of dropped orders describe one history.
+    const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
+    const rest = { ...archive, restorations, continuesSource: true };
+    read.push(await readHistoryAfterRestorePoint(served ? unlisted : restore, moment, rest));
+  }
+  if (served) read.push(await readHistoryAfterRestorePoint(restore, moment, served));
+  const isWhole = (history?: GivenUpHistory): boolean =>
+    history !== undefined && history.beyondDamage === undefined;
+  for (const relative of relatives.filter(({ id }) => id !== served?.id)) {
+    const history = await readRelatedHistory(restore, moment, relative);
+    read.push(history);
+    // A related market was created by an earlier restore. If that happened after the restore point, the operator has
+    // implicitly chosen to drop all its sales, so record their loss as accepted.
+    if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
+      accepted[relative.id] = lastArchivedIndex(relative.inventory);
+  }
+  return {
+    histories: read.filter((history) => history !== undefined),
+    accepted,
+    isComplete: read.every(isWhole),
+  };
+}

@@ -1,0 +1,95 @@
+/**
+ * After a point-in-time restore, reports which later shipments, refunds, returns and cancellations were carried over
+ * (applied again to the restored orders), and which were not.
+ */
+import { isoTime } from "../../lib/iso-time.ts";
+import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
+import type { UncarriedChange } from "../carry-over/later-changes.ts";
+import type { ArchiveRestoreResult } from "../carry-over/restore-archive.ts";
+import { RecordFile } from "./record-file.ts";
+
+/** The reasons for listing a change even though the restore carried it over. The operator must review such changes. */
+const reasonsToReview: readonly UncarriedChange["reason"][] = [
+  "written-off-elsewhere",
+  "not-undone",
+  "possible-duplicate",
+];
+
+const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
+  undone: "can be shipped or refunded again because of --undo",
+  conflict: "have conflicting changes, of which only a part could be recorded",
+  "beyond-damage": "may have been shipped or refunded after the damaged part of the archive",
+  "not-written-off": "have shipped more units than the restored stock had",
+  "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
+  "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",
+  "possible-duplicate":
+    "have a refund, return or parcel from each of two markets, perhaps the same one twice",
+};
+
+/**
+ * Advice for when the restored market shows more stock than the shelves have. If open orders need the missing units,
+ * the restore cannot correct this, because only the shop can choose which order to cancel.
+ */
+const shortageAdvice =
+  'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';
+
+function riskSummary(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
+  const orders = [...new Set(uncarried.filter((each) => each.reason === reason).map(({ order }) => order))];
+  return orders.length === 0
+    ? []
+    : [`Orders that ${riskDescriptions[reason]}: ${orders.length}, such as order ${orders[0]}.`];
+}
+
+/**
+ * Writes the files that list changes which were not carried over or need review, and returns the summary to print.
+ * Losses that the operator did not request with `--undo` are also stored as a persistent warning of the market.
+ */
+export async function reportCarriedOver(
+  directory: string,
+  { carried: { counts, uncarried }, writtenOff, isComplete }: ArchiveRestoreResult,
+): Promise<string> {
+  const file = new RecordFile(directory, "not-carried.jsonl");
+  const toCheck = new RecordFile(directory, "to-check.jsonl");
+  for (const { atMs, ...facts } of uncarried)
+    (reasonsToReview.includes(facts.reason) ? toCheck : file).add(
+      `${JSON.stringify({ at: isoTime(atMs), ...facts })}\n`,
+    );
+  const unexpected = [
+    ...(isComplete
+      ? []
+      : ["A part of the archive could not be read, so its shipments and refunds are unknown."]),
+    ...riskSummary(uncarried, "beyond-damage"),
+    ...riskSummary(uncarried, "conflict"),
+    ...riskSummary(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
+    ...reasonsToReview.flatMap((reason) => riskSummary(uncarried, reason)),
+  ];
+  if (unexpected.length > 0) {
+    const names = [file, toCheck].flatMap(({ count, name }) => (count === 0 ? [] : name)).join(" and ");
+    const listed = names === "" ? "" : ` Begin with those in ${names} in the data directory.`;
+    await raiseWarning(openArchiveNotes(directory), "not-carried", {
+      title: "may have shipments or refunds that the restore could not carry over exactly",
+      meaning: unexpected.join(" "),
+      advice: `Compare the orders with your parcels, payments and stock before you sell, ship or refund.${listed}`,
+    });
+  }
+  const counted = Array.from(counts, ([group, count]) => `${group}: ${count}`).join(", ");
+  const [example] = counts.has("cancellations") ? ["cancellations"] : counts.keys();
+  const carried =
+    `carried     later changes of earlier orders (${counted}). Do not record them again.\n` +
+    `            If some of them were mistakes, run \`recover --until\` or \`restore\` with an empty --data directory, and with --undo ${example} or --undo ORDER.\n`;
+  return [
+    counts.size === 0 ? "" : carried,
+    writtenOff.units === 0
+      ? ""
+      : `written off shipped units that no restored order accounts for (${writtenOff.units}). Add them back before you place such an order again.\n`,
+    writtenOff.endedHolds === 0
+      ? ""
+      : `released    holds whose units were shipped (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
+    file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
+    toCheck.count === 0 ? "" : `to check    ${toCheck.finish(`later changes of orders (${toCheck.count})`)}`,
+    ...[...unexpected, ...riskSummary(uncarried, "undone")].map((text) => `warning     ${text}\n`),
+    uncarried.some(({ reason }) => reason === "undone")
+      ? "            The change feed does not report undone changes. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
+      : "",
+  ].join("");
+}

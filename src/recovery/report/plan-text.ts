@@ -1,0 +1,279 @@
+/** Puts a plan into words: the refusal of a start, and the report of `recover`. */
+import { present, unreachable } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
+import { recoverAdvice, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
+import {
+  describeMissingSales,
+  hasDefiniteMissingSales,
+} from "../../storage/archive/comparison/record-findings.ts";
+import { formatMarketList } from "../../storage/archive/reading/market-summary.ts";
+import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
+import {
+  type Choice,
+  type Count,
+  canContinue,
+  type Facts,
+  isDisputed,
+  isLocal,
+  localSources,
+  offerEarlierTime,
+  type Plan,
+  sourceOf,
+} from "../plan/plan.ts";
+import { deploymentOf } from "../survey/start-context.ts";
+import type { Survey } from "../survey/survey.ts";
+
+const elsewhereAdvice =
+  "If the market runs at another address, or can be started there, do not restore it: give --join its address, and --data an empty directory.";
+
+function listMissingSales({ findings, earlier }: Survey): string {
+  const all = [...findings, ...earlier];
+  const related = all.flatMap(({ location, verdict }) =>
+    verdict.kind === "missing" ? `  ${location}  ${describeMissingSales(verdict.sales)}` : [],
+  );
+  const unrelated = all.flatMap(({ verdict }) => (verdict.kind === "unrelated" ? verdict.summary : []));
+  return ["", ...related, formatMarketList(unrelated)].join("\n").trimEnd();
+}
+
+/** Says what is wrong, followed by any advice. */
+export function explainReason(
+  survey: Survey,
+  reason: NonNullable<Plan["reason"]>,
+  { skipsRecover = false } = {},
+): readonly string[] {
+  const { start, cluster, facts, findings, earlier, losses, record } = survey;
+  const { data, location } = start;
+  switch (reason) {
+    case "replaced":
+      return [
+        replacedLogRefusal,
+        "To undo that restore, restore this market's newest state in its turn.",
+        "If the restored directory is lost, run `bazaar recover --until TIME` with the new address and an empty data directory.",
+      ];
+    case "other-market":
+      return [
+        `The log at this address belongs to another market than the one in ${data}.`,
+        "Check the address and --data. If `recover` has replaced this market, `up` follows by itself. After `restore`, or with another secret, use --join with an empty data directory.",
+      ];
+    case "no-market":
+      return ["There is no market at this address.", "Check --join, --archive and --market."];
+    case "log-lost":
+      return [
+        `The log has lost entries that the market in ${data} had, so it could sell the same goods again.${listMissingSales(survey)}`,
+      ];
+    case "missing-sales": {
+      const isCertain = [...findings, ...earlier].some(({ verdict }) => hasDefiniteMissingSales(verdict));
+      const problem = cluster
+        ? `The archive ${isCertain ? "has" : "may have"} sales that the market in ${record ? "etcd or PostgreSQL" : data} lacks, so it could sell, ship or refund the same goods again.`
+        : `${data} has no market, but the archive has the market ${JSON.stringify(start.name)}. A new market would sell its units again.`;
+      return [
+        problem + listMissingSales(survey),
+        start.engineUrl
+          ? elsewhereAdvice
+          : cluster
+            ? "If a newer copy of the data directory exists, give it to --data."
+            : "If newer data is elsewhere, mount that volume or correct --data.",
+      ];
+    }
+    case "successor-ran":
+      return [
+        `The market at this address was restored to ${facts.histories.find(isDisputed)?.location}, and the restored one has run since. Both would sell the same units.`,
+        elsewhereAdvice,
+      ];
+    case "no-majority":
+      return [
+        `Too few replicas in ${data} still have their log, so no leader can be elected. The remaining ones may lack the last orders.`,
+        "If the folders of the others are on a volume that is not mounted, mount it.",
+      ];
+    case "no-database":
+      if (losses && facts.contents.log)
+        return [`The market has no intact database.\n${formatLossCauses(losses)}`];
+      return [
+        losses
+          ? formatRecoveryAdvice(losses, { ...deploymentOf(start), skipsRecover })
+          : "This host has no database.",
+      ];
+    case "unconfirmed": {
+      const [unchecked] = findings.flatMap(({ location, verdict }) =>
+        verdict.kind === "unchecked"
+          ? `${location} cannot be compared with the market: ${verdict.reason}.`
+          : [],
+      );
+      const isListed = findings.some(({ of, verdict }) => of === "archive" && verdict.kind === "clear");
+      const isMounted = isListed && (unchecked !== undefined || !Object.keys(facts.contents).every(isLocal));
+      return [
+        facts.archive === "short-of-log"
+          ? `${location} lacks the market's entries up to ${record?.base.index}.`
+          : (unchecked ?? `${location} cannot be read.`),
+        isMounted
+          ? "`bazaar restore --check` with that folder shows what is damaged or missing."
+          : "Check --archive, and that its volume is mounted.",
+      ];
+    }
+    default:
+      return unreachable(reason);
+  }
+}
+
+export function refusalOf(survey: Survey, plan: Plan): CommandFailure {
+  const [problem = "", ...advice] = explainReason(survey, present(plan.reason, "the reason to refuse"));
+  const isFault = plan.reason === "unconfirmed" || survey.losses !== undefined;
+  const outcome = survey.cluster ? "The market was not started." : "No new market was created.";
+  return new CommandFailure(isFault ? exitCodes.failure : exitCodes.usage, `${problem}\n${outcome}`, [
+    ...advice,
+    ...(survey.facts.histories.some(isDisputed) ? [recoverAdvice] : []),
+  ]);
+}
+
+const states: { readonly [Name in "disk" | "log" | "archive"]: Record<Facts[Name], string> } = {
+  disk: {
+    empty: "no market",
+    intact: "a market",
+    "no-database": "no usable database",
+    "ahead-of-log": "ahead of the log",
+    "other-market": "another market than the log's",
+  },
+  log: {
+    embedded: "kept on the disk",
+    absent: "none at this address",
+    stopped: "no host leads",
+    running: "the market runs",
+    sealed: "sealed by a restore",
+  },
+  archive: {
+    none: "not examined",
+    unreadable: "cannot be compared",
+    "short-of-log": "ends before the log begins",
+    read: "compared",
+  },
+};
+
+const steps: Record<Plan["step"], string> = {
+  create: "A start creates a new market.",
+  start: "A host can start.",
+  rebuild: "A start rebuilds the database from the archive and the log.",
+  restore: "A start restores the market from the archive, if it is clear which history is current.",
+  wait: "A start replays the log. If that is trimmed, it needs another host's database, or --auto-restore.",
+  refuse: "A start is refused.",
+};
+
+function describeCount(count: Count | undefined): string {
+  if (count === undefined || (!count.isExact && count.orders === 0)) return "an unknown number of orders";
+  return `${count.isExact ? "" : "at least "}${countWithNoun(count.orders, "order")}`;
+}
+
+const sourceName = (source: string): string =>
+  ({ disk: "the database on this disk", log: "this market's own log" })[source] ?? source;
+
+function describeAction(choice: Choice, { contents, disk, log }: Facts): readonly string[] {
+  const [{ action, served }, source] = [choice, sourceOf(choice)];
+  if (action === "create") return ["Create a new market."];
+  if (action === "continue")
+    return [
+      `Continue from the log${disk === "no-database" && log === "embedded" ? ", with a rebuilt database" : ""}.`,
+    ];
+  const { untilMs, atUntil } = contents[source] ?? {};
+  const restore = `Restore ${sourceName(source)}${untilMs === undefined ? "" : `, which is damaged after ${isoTime(untilMs)}`}`;
+  if (atUntil)
+    return [
+      `${restore}, as of ${isoTime(atUntil.atMs)} (position ${atUntil.position}).`,
+      `Drops and lists the orders from number ${atUntil.nextOrder} on. Later revocations and erasures stay, and so do shipments and refunds that --undo does not name.`,
+    ];
+  if (served === undefined) return [`${restore}.`];
+  return [
+    `${restore}, and give up ${sourceName(served)}, which served customers.`,
+    "Skips its positions and numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
+  ];
+}
+
+function describeChoice(choice: Choice, facts: Facts): string {
+  const { action, keeps, loses, accepts, ignores = [] } = choice;
+  const [source, sources] = [sourceOf(choice), action === "create" ? [] : Object.keys(facts.contents)];
+  const givenUp = (of: string, by: string, most = Number.POSITIVE_INFINITY): number =>
+    Math.min(most, facts.contents[of]?.givenUpBy?.[by]?.orders ?? 0) -
+    (facts.contents[of]?.shared[by]?.orders ?? 0);
+  const revived = Math.max(0, ...sources.map((other) => givenUp(source, other, keeps.orders)));
+  const dropped = Math.max(0, ...sources.map((other) => givenUp(other, source)));
+  const repeated =
+    choice.served !== undefined || choice.untilMs !== undefined ? ", except those that it carries over" : "";
+  const others =
+    loses.others > 0
+      ? `, and up to ${loses.others} of the holds, shipments, refunds and cancellations${repeated}`
+      : "";
+  const later = accepts.length > 0 ? " Later sales of a copy that still runs are given up too." : "";
+  return [
+    ...describeAction(choice, facts),
+    ...ignores.map(
+      (other) =>
+        `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
+    ),
+    `Keeps ${describeCount(keeps)}. Loses ${describeCount(loses)}${others}.${later}`,
+    ...(dropped > 0
+      ? [`Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`]
+      : []),
+    ...(revived > 0
+      ? [`Brings back ${countWithNoun(revived, "order")} that a restore or a choice dropped.`]
+      : []),
+  ]
+    .map((line) => `      ${line}`)
+    .join("\n");
+}
+
+function describeOutlook({ facts, losses, start }: Survey, { step, reason }: Plan): string {
+  if (start.isNameFromArchive)
+    return `Until ${JSON.stringify(start.name)} is restored, a start without its market file does not look for it.`;
+  if (reason === "log-lost")
+    return "Unless a crash only tore the log's end, a host on this disk takes no orders.";
+  if (facts.lacksMajority)
+    return "Without a majority of its replicas, the market takes no orders until it is restored.";
+  if (reason === "no-database" && losses?.some(({ mayStart }) => mayStart))
+    return "A host can start, but may give wrong answers until its database is rebuilt.";
+  return step !== "start" && localSources(facts).includes("log") && !canContinue(facts)
+    ? "The market cannot be rebuilt from this log here. If another host still has its database, go on there."
+    : steps[step];
+}
+
+export function reportText(survey: Survey, plan: Plan): string {
+  const { reason, choices } = plan;
+  const { facts, settled = [] } = survey;
+  const holds = (source: "disk" | "log"): string =>
+    localSources(facts).includes(source) ? `; ${describeCount(facts.contents[source])}` : "";
+  const sources = [
+    `disk     ${states.disk[facts.disk]}${holds("disk")}`,
+    `log      ${facts.log === "embedded" && facts.disk === "empty" ? "none on the disk" : states.log[facts.log]}${holds("log")}`,
+    `archive  ${states.archive[facts.archive]}`,
+    ...facts.histories
+      .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
+      .map(({ location }) => `         ${location}  ${describeCount(facts.contents[location])}`),
+  ];
+  const previews = facts.log === "running" ? offerEarlierTime(facts) : [];
+  const decision = [
+    ...(reason ? explainReason(survey, reason, { skipsRecover: true }) : []),
+    describeOutlook(survey, plan),
+    ...previews.map((choice) => describeChoice(choice, facts)),
+    ...((reason || previews.length > 0) && facts.log === "running"
+      ? ["To be offered a restore, stop every host first."]
+      : []),
+  ];
+  const offer = [
+    "Choose the history that served your customers, and repeat this command with its flag. Stop the others: they may be copies or trials.",
+    ...choices
+      .toSorted((a, b) => Number(a.action === "continue") - Number(b.action === "continue"))
+      .map((choice) => `  --choose ${choice.id}\n${describeChoice(choice, facts)}`),
+    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers, unless the choice skips them.",
+    ...(choices.some(({ action }) => action.startsWith("restore"))
+      ? [
+          "Before a restore, end every host of the old market, also paused ones: both would sell the same units.",
+        ]
+      : []),
+  ];
+  const paragraphs = [sources, decision, choices.length > 0 ? offer : ["There is nothing to choose."]];
+  if (settled.length > 0)
+    paragraphs.push([
+      `The market has the sales of these archived histories, or has given them up:\n${formatMarketList(settled)}`,
+      `To go back to one, stop every host, and run \`bazaar recover\` with an empty --data directory${survey.start.engineUrl ? " and a new ?name= in the log's address" : ""}.`,
+    ]);
+  return `${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\nNo orders or stock were changed.\n`;
+}

@@ -1,0 +1,43 @@
+/** Reads every object of an archive, and finds those that are damaged. */
+
+import { readSegments } from "../../storage/archive/maintenance/read-segments.ts";
+import { findCopyDamage, listCopies } from "../../storage/archive/objects/full-copy.ts";
+import { ObjectPruned } from "../../storage/archive/objects/pruned.ts";
+import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
+
+/**
+ * Returns a one-sentence description of each damaged log segment and full copy in the archive. The map's key is the
+ * segment's object name, or the full copy's folder. Objects that are deleted during the check are skipped. Throws
+ * `ArchiveFailure` if the storage fails.
+ */
+export async function findArchiveDamage({
+  objects,
+  inventory,
+}: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  for (const copy of inventory.copies) {
+    const damage = await findCopyDamage(objects, copy).catch(ignoreObjectPrunedError);
+    if (damage !== undefined) found.set(copy.folder, `${copy.folder}: ${damage}`);
+  }
+  for (let next = 0; ; ) {
+    try {
+      for await (const read of readSegments(objects, inventory.segments.slice(next))) {
+        if ("damage" in read) found.set(read.segment.key, read.damage);
+        next++;
+      }
+      return found;
+    } catch (error) {
+      ignoreObjectPrunedError(error);
+      const [oldest] = (await listCopies(objects)).copies;
+      next =
+        Math.max(
+          next,
+          inventory.segments.findLastIndex(({ last }) => last <= (oldest?.index ?? 0)),
+        ) + 1;
+    }
+  }
+}
+
+function ignoreObjectPrunedError(error: unknown): undefined {
+  if (!(error instanceof ObjectPruned)) throw error;
+}

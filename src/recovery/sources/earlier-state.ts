@@ -1,0 +1,161 @@
+/**
+ * Loads an earlier state of a market from a backup or archive, for `restore --keep-log`. The market's own log is later
+ * replayed onto that state.
+ */
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { compareLogWithArchive, type ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { closestToLogs } from "../../storage/archive/comparison/shared-history.ts";
+import { listArchiveInventory } from "../../storage/archive/maintenance/inventory.ts";
+import { listHistoriesAt } from "../../storage/archive/reading/find-market.ts";
+import { noUsableCopyFailure } from "../../storage/archive/reading/newest-state.ts";
+import { findIntactCopy, replayArchive } from "../../storage/archive/reading/replay.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
+import { fillStore } from "../../storage/backup/restore.ts";
+import type { Store } from "../../storage/store/port.ts";
+import { isArchiveLocation, openBackupFile } from "./backup-file.ts";
+import type { RestoreOutput } from "./restore-progress.ts";
+
+/**
+ * Identifies a restored state: the index and term of the last log entry that it includes, and the market's clock at
+ * that entry.
+ */
+export interface EarlierState {
+  readonly index: number;
+  readonly term: number;
+  readonly time: number;
+}
+
+export interface MarketToRebuild {
+  readonly data: string;
+  readonly origin: MarketOrigin;
+  /** Reads the log of the replica that has the newest entries. */
+  readonly readLog: ReadStoredLog;
+  /**
+   * The index of the last log entry that the backup or archive must include. Later entries are still in the replicas'
+   * logs.
+   */
+  readonly neededThrough: number;
+  /** Whether a term identifies a history, as the random terms of an external log do. */
+  readonly hasUniqueTerms?: boolean;
+}
+
+/**
+ * Builds the error for when the market's log cannot be replayed onto a backup or archive. `loss` describes what a
+ * restore without `--keep-log` would lose. `untilMs` is set if the archive cannot be restored beyond that time.
+ */
+export function incompatibleSourceFailure(
+  source: string,
+  data: string,
+  why: string,
+  loss = "That market would lack every order that only this data directory has. Keep the directory until you have compared the orders.",
+  untilMs?: number,
+): CommandFailure {
+  const until = untilMs === undefined ? "" : ` --until ${isoTime(untilMs)}`;
+  return new CommandFailure(exitCodes.verification, `${source} ${why}. Nothing was changed.`, [
+    `Use another backup or archive, or create a new market from this one with \`bazaar restore ${quoteForShell(source)}${until} --data ${quoteForShell(`${data}/restored`)}\`.`,
+    loss,
+  ]);
+}
+
+const wrongMarketFailure = (source: string, { data, origin }: MarketToRebuild): CommandFailure =>
+  usageFailure(
+    `${source} has no copy of the market in ${data} (id ${origin.cluster}). Nothing was changed.`,
+    "Use a backup or the archive of this market. If this market was created by a restore, use a backup taken since then, because the restore gave it a new id.",
+  );
+
+/** Fills an empty store from a backup file or an archive. Throws `CommandFailure` if the source has no usable state of the market. */
+export function loadEarlierState(
+  source: string,
+  market: MarketToRebuild,
+  store: Store,
+  output: RestoreOutput,
+): Promise<EarlierState> {
+  return (isArchiveLocation(source) ? loadFromArchiveFolder : loadFromBackupFile)(
+    source,
+    market,
+    store,
+    output,
+  );
+}
+
+async function loadFromBackupFile(
+  path: string,
+  market: MarketToRebuild,
+  store: Store,
+  { progress }: RestoreOutput,
+): Promise<EarlierState> {
+  const { file, backup } = await openBackupFile(path, progress);
+  try {
+    const { origin, contents } = backup;
+    const { cluster, secret, restorations } = market.origin;
+    const isOwn = origin.cluster === cluster;
+    // Also accept the backup file that this market was restored from, because it reproduces the market's initial state.
+    // An empty `restoration.accepted` shows that the source was a file: only a restore from an archive fills that
+    // field.
+    const restoration = restorations.at(-1);
+    const isFirstState =
+      origin.secret === secret &&
+      restoration?.backupPosition === contents.position &&
+      Object.keys(restoration.accepted ?? {}).length === 0;
+    if (!isOwn && !isFirstState) throw wrongMarketFailure(path, market);
+    const state = await fillStore(
+      progress.trackFile(file, "restoring"),
+      backup,
+      isOwn ? undefined : restoration,
+      store,
+    );
+    return { index: contents.index, term: contents.term, time: state.counters.time };
+  } finally {
+    await file.close();
+  }
+}
+
+async function loadFromArchiveFolder(
+  location: string,
+  market: MarketToRebuild,
+  store: Store,
+  { say, progress }: RestoreOutput,
+): Promise<EarlierState> {
+  const { data, origin, readLog, neededThrough, hasUniqueTerms } = market;
+  const histories = await listHistoriesAt(location, origin.cluster);
+  if (histories.length === 0) throw wrongMarketFailure(location, market);
+  const { history: folder, sharedThrough } = await closestToLogs(histories, [market]);
+  const listed = await listArchiveInventory(folder.objects);
+  const hasParted = ["ahead", "forked"].includes(await compareLogWithArchive(listed, readLog));
+  // Whether the market may continue without the archive's later entries is decided when it starts.
+  const through = hasParted ? Math.max(sharedThrough, neededThrough) : Number.POSITIVE_INFINITY;
+  const copies = listed.copies.filter(({ index }) => index <= through);
+  const isProven = hasUniqueTerms || sharedThrough >= neededThrough;
+  if ((hasParted || histories.length > 1) && (!isProven || copies.length === 0))
+    throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");
+  const { objects, inventory } = progress.trackArchive({
+    objects: folder.objects,
+    inventory: { ...listed, copies },
+  });
+  const copy = await findIntactCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
+    say(`Warning: ${line}`),
+  );
+  if (copy === undefined) throw noUsableCopyFailure();
+  if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
+  const segments = inventory.segments.filter(
+    ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
+  );
+  const needed = { objects, inventory: { ...inventory, copies: [copy.copy], segments } };
+  const {
+    last,
+    market: replayed,
+    problem,
+    atMs,
+  } = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store, through);
+  if (problem !== undefined)
+    throw incompatibleSourceFailure(
+      folder.location,
+      data,
+      `cannot be replayed up to the point where the market's own log begins: ${problem}`,
+      "That new market would lack all orders placed after the point where the replay stopped.",
+      atMs,
+    );
+  return { ...last, time: replayed.time };
+}

@@ -1,0 +1,26 @@
+/** Finds the names of an archive's markets. A start compares only those of one name, which a lost disk no longer tells. */
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
+import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
+import { readCurrentMetadata } from "../../storage/archive/reading/find-market.ts";
+import { listWholeFolders } from "../../storage/archive/reading/market-summary.ts";
+
+/** Leaves out what cannot be read, which the comparison with the archive reports. */
+export async function listArchivedNames(location: string): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for (const { objects } of await listWholeFolders(openArchiveWithTimeout(location), location).catch(
+    () => [],
+  )) {
+    const name = (await readCurrentMetadata(objects).catch(() => undefined))?.market;
+    if (name !== undefined) names.add(name);
+  }
+  return [...names].sort();
+}
+
+/** Returns a line about the markets that are not called `own`, if there are any. */
+export function otherMarketsNotice(names: readonly string[], own: string): readonly string[] {
+  const others = names.filter((name) => name !== own).map((name) => quoteForMessage(name));
+  if (others.length === 0) return [];
+  return [
+    `The archive has markets with other names than ${quoteForMessage(own)}: ${others.join(", ")}. To get one back, run \`bazaar recover --market NAME\` with the other settings of \`up\` and an empty data directory.`,
+  ];
+}

@@ -1,0 +1,77 @@
+/** The costly part of gathering facts: reads the databases, the log and the archive, and compares them. */
+import { basename, join } from "node:path";
+import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
+import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
+import { mayHaveSold, summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
+import { isDisputed } from "../plan/plan.ts";
+import { readAccepted } from "./accepted-losses.ts";
+import { examineArchive, listHistoryEnds } from "./archive-facts.ts";
+import { lacksMajority, withLocalReplicas } from "./local-replicas.ts";
+import { loadEngineAccess } from "./start-context.ts";
+import { type Inquiry, originOf, type Survey } from "./survey.ts";
+
+function once<Value>(compute: () => Promise<Value>): () => Promise<Value> {
+  let value: Promise<Value> | undefined;
+  return () => (value ??= compute());
+}
+
+export function examineSources(
+  basic: Survey,
+  { by, isRunning, say, scratch }: Inquiry & { readonly scratch: string },
+): Promise<Survey> {
+  const { start, cluster, record } = basic;
+  // Watching a stopped market takes seconds, so an ordinary start does not ask.
+  const runs = once(async () => {
+    if (isRunning !== undefined || start.engineUrl === undefined || !record) return isRunning === true;
+    return (await (await loadEngineAccess()).pollForLeaderActivity(start.engineUrl, record)) === true;
+  });
+  return withLocalReplicas(basic, by === "recover", async (local) => {
+    const { replicas, newest, disk } = local;
+    const scratchFor = ({ id, location }: { readonly id: string; readonly location: string }): string => {
+      say(`replaying ${location} to see whether it has sales that this market lacks`);
+      return join(scratch, id);
+    };
+    const data: LocalData | undefined = cluster && {
+      origin: originOf(cluster),
+      replicas,
+      recentIndex: Math.max(record?.last ?? 0, newest?.database?.index ?? 0),
+      ifStopped: once(async () =>
+        (await runs()) ? undefined : { history: await readLocalHistory(replicas), scratchFor },
+      ),
+    };
+    const ignored = [...new Set([...start.ignored, ...(await readAccepted(start, cluster?.file.cluster))])];
+    // The ends are listed first, so that every sale before them is compared and counted.
+    const listed = by === "recover" && start.location ? await listHistoryEnds(start.location) : undefined;
+    const { findings, earlier, ...archived } = await examineArchive(
+      { ...basic, ignored },
+      data,
+      by === "recover",
+    );
+    const matters = by === "recover" || archived.histories.some(isDisputed);
+    const log = matters && (await runs()) ? "running" : basic.facts.log;
+    const facts = {
+      ...basic.facts,
+      ...archived,
+      disk,
+      log,
+      lacksMajority: by !== "up" && (await lacksMajority(basic)),
+    };
+    const newestReplica = newest && basename(newest.directory);
+    const survey = { ...basic, facts, ignored, findings, earlier, newestReplica };
+    if (by !== "recover") return survey;
+    const { countContents } = await import("./count-contents.ts");
+    const compared = facts.histories.filter(({ verdict }) => verdict !== "unchecked");
+    const ends = compared.flatMap(({ location }) => listed?.get(location) ?? []);
+    const summaries = findings.map(async ({ objects, verdict, of, isForked, ...folder }) =>
+      objects && verdict.kind === "clear" && (of === "other" || isForked)
+        ? await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined)
+        : undefined,
+    );
+    return {
+      ...survey,
+      ends,
+      settled: (await Promise.all(summaries)).filter((each) => each !== undefined).filter(mayHaveSold),
+      facts: { ...facts, contents: await countContents(survey, local, scratch, say) },
+    };
+  });
+}

@@ -1,0 +1,103 @@
+/** Opens the logs and databases of this host's replicas for reading, and checks that the logs continue the databases. */
+import { join } from "node:path";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { replicaId } from "../../lib/units.ts";
+import { type ReplicaFiles, replicaFilesOf } from "../../processes/inspection/replica-files.ts";
+import {
+  awaitsLog,
+  externalLogReader,
+  fileLogReader,
+  hasLog,
+} from "../../processes/inspection/stored-log.ts";
+import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import { orderReplicaName } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { readHighestPosition } from "../../processes/supervisor/data-directory/highest-position.ts";
+import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import type { StoredReplica } from "../../storage/archive/comparison/local-history.ts";
+import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+import { decodeLogEntry } from "../../storage/store/entry-input.ts";
+import type { Facts } from "../plan/plan.ts";
+import type { Survey } from "./survey.ts";
+
+interface LocalReplica extends ReplicaFiles {
+  readonly readLog: ReadStoredLog;
+  readonly database: ReadOnlyView | undefined;
+}
+
+export interface LocalReplicas {
+  readonly disk: Facts["disk"];
+  /** What to compare with the archive. */
+  readonly replicas: readonly StoredReplica[];
+  /** The replica with the newest database, if any has one. */
+  readonly newest: LocalReplica | undefined;
+}
+
+/** With `readsWholeLog`, a log also counts as lost if it ends before a position that this host has seen. */
+export async function withLocalReplicas<Result>(
+  { start: { data, engineUrl }, cluster, facts }: Survey,
+  readsWholeLog: boolean,
+  use: (local: LocalReplicas) => Promise<Result>,
+): Promise<Result> {
+  if (cluster === undefined) return await use({ disk: facts.disk, replicas: [], newest: undefined });
+  const sharedLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
+  const own = replicasOf(cluster.file).map(({ id }): LocalReplica => {
+    const identity = { cluster: cluster.file.cluster, replica: replicaId(id) };
+    const files = { directory: join(data, orderReplicaName(id)), identity };
+    return { ...files, readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
+  });
+  try {
+    const [newest] = own.toSorted((a, b) => (b.database?.index ?? 0) - (a.database?.index ?? 0));
+    const database = facts.disk === "intact" ? newest?.database : undefined;
+    if (database === undefined) {
+      const replicas = sharedLog ? [{ readLog: sharedLog, database }] : own;
+      const disk = sharedLog && own.length > 0 ? "no-database" : facts.disk;
+      return await use({ disk, replicas, newest: undefined });
+    }
+    const reached = readsWholeLog ? readHighestPosition(data) : 0;
+    for (const readLog of new Set(own.map((each) => each.readLog)))
+      if (await continuesDatabase(readLog, database, reached))
+        return await use({ disk: "intact", replicas: own, newest });
+    // What such a log has after the database's last entry belongs to another history.
+    const readLog: ReadStoredLog = async () => ({ index: database.index, term: database.term });
+    return await use({ disk: "ahead-of-log", replicas: [{ readLog, database }], newest });
+  } finally {
+    for (const { database } of own) database?.close();
+  }
+}
+
+/** Whether too few replicas still have the embedded log to elect a leader. In a new market, none has or awaits it. */
+export async function lacksMajority({ start: { data }, cluster }: Survey): Promise<boolean> {
+  if (cluster?.file.engine !== "embedded") return false;
+  const members = replicasOf(cluster.file).filter(({ standing }) => standing === "member");
+  const files = members.map(({ id }) => replicaFilesOf(data, orderReplicaName(id)));
+  const logs = await Promise.all(files.map(hasLog));
+  const hasRun = logs.includes(true) || (await Promise.all(files.map(awaitsLog))).includes(true);
+  return hasRun && logs.filter(Boolean).length <= members.length / 2;
+}
+
+/** Whether the log has, or has trimmed, the database's last entry, and goes on to the position `reached`. */
+async function continuesDatabase(
+  readLog: ReadStoredLog,
+  { index, term, position }: ReadOnlyView,
+  reached: number,
+): Promise<boolean> {
+  let [hasEntry, lacking] = [false, reached - position];
+  const base = await readLog(index, (entry) => {
+    if (entry.index === index) hasEntry = entry.term === term;
+    else if (entry.payload.length > 0) lacking -= decodeLogEntry(entry.payload, entry.index).commands.length;
+    return lacking > 0;
+  });
+  return base.index > index || ((base.index === index ? base.term === term : hasEntry) && lacking <= 0);
+}
+
+function openDatabase(directory: string): ReadOnlyView | undefined {
+  try {
+    const view = openReadOnlyView(directory);
+    if (!view?.copying) return view;
+    view.close();
+  } catch (error) {
+    // A damaged database is treated as missing here. The replica handles the damage when it starts.
+    if (!(error instanceof OperatingFailure)) throw error;
+  }
+  return undefined;
+}

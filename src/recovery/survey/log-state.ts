@@ -1,0 +1,50 @@
+/** Builds the state at the log's end as a start would: from a database that the log continues, or else from the archive. */
+import { mkdirSync } from "node:fs";
+import { present } from "../../lib/assert.ts";
+import { replicaId } from "../../lib/units.ts";
+import type { ReplicaFiles } from "../../processes/inspection/replica-files.ts";
+import { listReplicaLogs } from "../../processes/inspection/replica-logs.ts";
+import { externalLogReader } from "../../processes/inspection/stored-log.ts";
+import type { ReadStoredLog } from "../../storage/archive/comparison/compare-log.ts";
+import { applyLogToDatabase } from "../../storage/backup/back-up-with-log.ts";
+import { withNewStore } from "../../storage/backup/new-store.ts";
+import { copyStore } from "../../storage/sqlite/file/duplicate-store.ts";
+import { loadEarlierState } from "../sources/earlier-state.ts";
+import { createFullDiskNotifier, withProgress } from "../sources/restore-progress.ts";
+import type { LocalReplicas } from "./local-replicas.ts";
+import { originOf, type Survey } from "./survey.ts";
+
+/** Returns the log, and the database with its state. That is built in `directory`, unless a replica has it already. */
+export async function buildLogState(
+  { start: { data, engineUrl, location }, cluster }: Survey,
+  { disk, newest }: LocalReplicas,
+  directory: string,
+  say: (line: string) => void,
+): Promise<ReplicaFiles & { readonly read: ReadStoredLog }> {
+  const origin = originOf(present(cluster, "the log's market"));
+  const read =
+    engineUrl === undefined
+      ? present((await listReplicaLogs(data))[0], "a replica").read
+      : externalLogReader(engineUrl);
+  const usable = disk === "intact" ? newest?.database : undefined;
+  let hasMore = false;
+  const base = await read((usable?.index ?? 0) + 1, () => {
+    hasMore = true;
+    return false;
+  });
+  const isContinued = usable !== undefined && usable.index >= base.index;
+  if (isContinued && newest && !hasMore) return { ...newest, read };
+  const identity = newest?.identity ?? { cluster: origin.cluster, replica: replicaId(1) };
+  mkdirSync(directory, { recursive: true });
+  if (isContinued && newest) await copyStore(newest.directory, directory);
+  else
+    await withNewStore(directory, identity, createFullDiskNotifier(data), async (store) => {
+      if (base.index === 0) return;
+      if (location === undefined) throw new Error("the log's beginning is trimmed, and there is no archive.");
+      const market = { data, origin, readLog: read, neededThrough: base.index };
+      await withProgress(say, (output) => loadEarlierState(location, market, store, output));
+    });
+  const noRoom = new Error(`${data} has no room for a copy of the database.`);
+  await applyLogToDatabase({ directory, identity, read }, directory, noRoom);
+  return { directory, identity, read };
+}

@@ -1,0 +1,58 @@
+/** Reads what a source of a recovery descends from, and which archived sales it has given up. */
+import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "../../storage/archive/comparison/ignored.ts";
+import { listHistoriesAt, parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
+import { lastCommonPosition, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
+import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
+import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { indexOfMark } from "../../storage/archive/timelines/marks.ts";
+import type { MarketOrigin } from "../../storage/backup/metadata.ts";
+import { isLocal } from "../plan/plan.ts";
+import { originOf, type Survey } from "./survey.ts";
+
+export interface SourceOrigin {
+  readonly origin: MarketOrigin;
+  /** What this source has given up, as values of `--ignore-archived`. */
+  readonly accepted: readonly string[];
+  /** The index up to which another source has given this one up, or 0. */
+  givenUpThrough(by: SourceOrigin): number;
+}
+
+const acceptedBy = ({ restorations }: MarketOrigin, noted: Readonly<Record<string, number>>): string[] =>
+  [noted, ...restorations.map(({ accepted = {} }) => accepted)]
+    .flatMap((each) => Object.entries(each))
+    .map((each) => each.join("@"));
+
+export async function readSourceOrigin(
+  source: string,
+  { start, cluster, ignored }: Survey,
+): Promise<SourceOrigin | undefined> {
+  if (isLocal(source)) {
+    const [origin, noted] = [
+      cluster && originOf(cluster),
+      await readAcceptedLosses(openArchiveNotes(start.data)),
+    ];
+    return (
+      origin && { origin, accepted: [...ignored, ...acceptedBy(origin, noted)], givenUpThrough: () => 0 }
+    );
+  }
+  const histories = await listHistoriesAt(parseTimelineLocation(source).folder);
+  const folder = histories.find(({ location }) => location === source);
+  const origin = folder && (await readArchivedOrigin(folder.objects));
+  if (folder === undefined || origin === undefined) return undefined;
+  const { id, timeline } = folder;
+  return {
+    origin,
+    accepted: acceptedBy(origin, await readAcceptedLosses(folder.objects)),
+    givenUpThrough({ accepted, origin: { cluster } }) {
+      if (timeline === undefined) return cluster === id ? 0 : lastIgnoredIndex(accepted, id);
+      const isShared = (mark: string): boolean => indexOfMark(mark) < indexOfMark(id);
+      return lastIgnoredIndexOfHistory(accepted, folder, timeline.end, isShared, histories);
+    },
+  };
+}
+
+/** Whether two sources are copies or restores of one market. */
+export const areRelated = (a: SourceOrigin | undefined, b: SourceOrigin | undefined): boolean =>
+  a !== undefined &&
+  b !== undefined &&
+  (a.origin.cluster === b.origin.cluster || lastCommonPosition(a.origin, b.origin) !== undefined);

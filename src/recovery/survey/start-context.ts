@@ -1,0 +1,34 @@
+/** The settings on which the decision about a start depends. */
+
+import type { Deployment } from "../../protocol/recovery-advice.ts";
+
+export interface StartContext {
+  /** The absolute path of the data directory. */
+  readonly data: string;
+  /** The archive's location. */
+  readonly location?: string | undefined;
+  /** The market's name. */
+  readonly name: string;
+  /** Set if `recover` has taken the name from the archive, which `up` would not do. */
+  readonly isNameFromArchive?: boolean;
+  /** The values of `--ignore-archived`. */
+  readonly ignored: readonly string[];
+  readonly engineUrl?: string | undefined;
+  readonly isStandalone?: boolean;
+  readonly autoRestores?: boolean;
+  readonly joins?: boolean;
+  /** Whether `--create-on` is set. */
+  readonly hasCreator?: boolean;
+  /** The values of `recover --until` and `--undo`. */
+  readonly untilMs?: number;
+  readonly undo?: readonly string[];
+}
+
+export const deploymentOf = ({ data, location, isStandalone }: StartContext): Deployment => ({
+  data,
+  archive: location,
+  isStandalone,
+});
+
+/** The drivers of etcd and PostgreSQL are loaded only for a market that uses them. */
+export const loadEngineAccess = () => import("../../processes/supervisor/hosts/shared-market.ts");

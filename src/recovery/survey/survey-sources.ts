@@ -1,0 +1,51 @@
+/** Gathers the facts about disk, log and archive from which plan.ts decides. It changes no market's state. */
+
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { isOtherMarketsLog } from "../../replication/external/verify-log-history.ts";
+import type { Facts } from "../plan/plan.ts";
+import { findDatabaseLosses } from "./database-losses.ts";
+import { loadEngineAccess, type StartContext } from "./start-context.ts";
+import type { Inquiry, Survey } from "./survey.ts";
+
+/** Throws `CommandFailure` if etcd or PostgreSQL cannot be reached. */
+export async function surveySources(start: StartContext, inquiry: Inquiry): Promise<Survey> {
+  const { by } = inquiry;
+  const basic = await gatherBasicFacts(start, inquiry);
+  const isForeign = basic.facts.log === "sealed" || basic.facts.disk === "other-market";
+  // Without an archive there is nothing to compare before a start: each replica checks its own log.
+  if (isForeign || (start.location === undefined && by === "up")) return basic;
+  const { examineSources } = await import("./examine-sources.ts");
+  const scratch = join(start.data, `comparison-${by}.tmp`);
+  const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });
+  removeScratch();
+  return await examineSources(basic, { ...inquiry, scratch }).finally(removeScratch);
+}
+
+async function gatherBasicFacts(start: StartContext, inquiry: Inquiry): Promise<Survey> {
+  const { data, engineUrl, ignored, joins = false, hasCreator = false, autoRestores = false } = start;
+  const hasDisk = inquiry.cluster !== undefined && inquiry.cluster.file.replicas?.length !== 0;
+  const record =
+    engineUrl === undefined ? undefined : await (await loadEngineAccess()).readLogRecord(engineUrl);
+  const cluster = hasDisk || record !== undefined ? inquiry.cluster : undefined;
+  const scrubs = inquiry.by === "recover" && !inquiry.isRunning;
+  const opens = scrubs || (autoRestores && inquiry.by === "up");
+  const losses = hasDisk
+    ? await findDatabaseLosses(data, opens ? inquiry.say : undefined, scrubs)
+    : undefined;
+  let disk: Facts["disk"] = hasDisk ? (losses ? "no-database" : "intact") : "empty";
+  let log: Facts["log"] = engineUrl === undefined ? "embedded" : "absent";
+  if (record !== undefined && cluster !== undefined) {
+    log = record.replacedBy === undefined ? "stopped" : "sealed";
+    if (isOtherMarketsLog(record, cluster.file.cluster)) disk = "other-market";
+  }
+  const settings = {
+    joins,
+    mayCreate: !joins || hasCreator,
+    autoRestores,
+    untilMs: start.untilMs,
+    undo: start.undo,
+  };
+  const facts: Facts = { disk, log, archive: "none", histories: [], contents: {}, ...settings };
+  return { start, cluster, facts, record, losses, ignored, findings: [], earlier: [] };
+}

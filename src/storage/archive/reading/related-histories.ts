@@ -1,0 +1,134 @@
+/**
+ * Finds the *related* markets in an archive: those that descend from the same original as the market to be restored.
+ * One example is the result of an earlier restore. Related markets share their secret and their clients, so a client
+ * may hold order numbers from any of them.
+ */
+import { dirname, resolve } from "node:path";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
+import { decodeMarketOrigin, type MarketOrigin } from "../../backup/metadata.ts";
+import { restoredAtMs } from "../../backup/restored-state.ts";
+import { lastArchivedIndex, listArchiveInventory } from "../maintenance/inventory.ts";
+import { listCopies, openCopyAsFile } from "../objects/full-copy.ts";
+import { isUrl, openArchive, restoreRetries } from "../objects/location.ts";
+import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
+import { parseTimelineLocation } from "./find-market.ts";
+import { listWholeFolders, type MarketFolder, splitIntoHistories } from "./market-summary.ts";
+import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
+
+export interface RelatedHistory extends ArchivedMarket {
+  readonly id: string;
+  readonly location: string;
+  readonly restorations: readonly Restoration[];
+  /**
+   * Changes that this related market made up to this Unix time must not be re-applied. The operator has accepted losing
+   * them, and may have re-entered them by hand.
+   */
+  readonly dismissedUntilMs: number;
+  /** This market and the market being restored have the same history at most up to this position. */
+  readonly sharedThrough: number;
+}
+
+/**
+ * Finds the archived markets that descend from the same original as the market to be restored. They are searched in the
+ * folders beside `location`, the argument of `restore`. Returns none unless `location` is one market's folder.
+ *
+ * `accepted` maps a market's cluster id to the log index up to which the operator has accepted losing that market's
+ * sales (shipping/accepted.ts).
+ */
+export async function findRelatedHistories(
+  location: string,
+  own: MarketOrigin,
+  accepted: Readonly<Record<string, number>>,
+  warn: (message: string) => void,
+): Promise<readonly RelatedHistory[]> {
+  const given = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
+  const path = given.endsWith(`/${own.cluster}`) ? given : parseTimelineLocation(given).folder;
+  if (!path.endsWith(`/${own.cluster}`)) return [];
+  const parent = dirname(path);
+  const unreadable =
+    (place: string) =>
+    (error: unknown): readonly never[] => {
+      if (!(error instanceof ArchiveFailure)) throw error;
+      warn(
+        `${place} cannot be read: ${error.message}. If it holds another restored copy of this market, the new market could reuse that copy's order numbers, and repeat its shipments and refunds. Make it readable, and restore again.`,
+      );
+      return [];
+    };
+  const folders = await listWholeFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
+    unreadable(parent),
+  );
+  const relatives: RelatedHistory[] = [];
+  // The histories of one folder use the same positions for different changes, so none are carried over from them.
+  for (const whole of folders.filter(({ id }) => id !== own.cluster))
+    for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
+      const related = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
+        unreadable(folder.location),
+      );
+      if (folder.id === whole.id) relatives.push(...related);
+      else if (related.length > 0)
+        warn(
+          `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers, and lack its shipments and refunds. If it served your customers, compare its orders.`,
+        );
+    }
+  return relatives;
+}
+
+async function openIfRelated(
+  folder: MarketFolder,
+  own: MarketOrigin,
+  acceptedIndex: number,
+): Promise<readonly RelatedHistory[]> {
+  const other = await readArchivedOrigin(folder.objects);
+  if (other === undefined && lastArchivedIndex(await listArchiveInventory(folder.objects)) > acceptedIndex)
+    throw new ArchiveFailure(noFullCopyReason);
+  const shared = other && lastCommonPosition(own, other);
+  if (other === undefined || shared === undefined) return [];
+  const inventory = await listArchiveInventory(folder.objects);
+  const ends = [...inventory.copies, ...inventory.segments.map(({ last, atMs }) => ({ index: last, atMs }))];
+  // Each restore records how far it has read the archives of related markets, but versions before 0.5 did not. Assume
+  // that such a restore read everything that was archived before it ran.
+  const unrecorded = own.restorations.findLast(({ accepted }) => accepted === undefined);
+  const sinceMs = unrecorded === undefined ? 0 : restoredAtMs(unrecorded);
+  const wasRead =
+    ends.every(({ atMs }) => atMs < sinceMs) ||
+    own.restorations.some(({ accepted }) => (accepted?.[folder.id] ?? 0) >= lastArchivedIndex(inventory));
+  if (wasRead) return [];
+  const dismissedUntilMs = ends
+    .filter(({ index }) => index <= acceptedIndex)
+    .reduce((latest, { atMs }) => Math.max(latest, atMs), sinceMs);
+  return [
+    { ...folder, inventory, restorations: other.restorations, dismissedUntilMs, sharedThrough: shared },
+  ];
+}
+
+type Ancestry = Pick<MarketOrigin, "market" | "secret" | "restorations">;
+
+/**
+ * The position up to which two different markets have the same history, or `undefined` if they are unrelated. An equal
+ * secret is not enough, because an operator can give one BAZAAR_SECRET to several markets.
+ */
+export function lastCommonPosition(own: Ancestry, other: Ancestry): number | undefined {
+  const forks = [...unsharedRestorations(own, other), ...unsharedRestorations(other, own)];
+  if (own.secret !== other.secret || own.market !== other.market || forks.length === 0) return undefined;
+  return Math.min(...forks.map(({ backupPosition }) => backupPosition));
+}
+
+const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
+  of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
+
+/**
+ * Reads the market's identity and list of restorations from the newest readable full copy. Returns `undefined` if no
+ * copy has readable metadata.
+ */
+export async function readArchivedOrigin(objects: MarketObjects): Promise<MarketOrigin | undefined> {
+  for (const copy of (await listCopies(objects)).copies.toReversed()) {
+    try {
+      for await (const { kind, bytes } of readChunks(openCopyAsFile(objects, copy)))
+        if (kind === "description") return decodeMarketOrigin(bytes);
+    } catch (error) {
+      if (!(error instanceof BackupDamaged)) throw error;
+    }
+  }
+  return undefined;
+}
