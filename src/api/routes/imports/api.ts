@@ -29,7 +29,7 @@ const importSummarySchema = namedSchema(
       changed: integer,
       unchanged: integer,
       keptStocks: describe(
-        "Rows whose quantity was ignored. `setStock=true` reads them as a count, and `delivery` adds them.",
+        "Rows whose quantity was ignored. `job=count` reads them as a count, and `job=receive` adds them.",
         integer,
       ),
       problemCount: integer,
@@ -95,7 +95,7 @@ export const api = featureApi({
   routes: [
     route("POST /{items}/import", {
       summary:
-        "Add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
+        "Edit items, receive a delivery or count the stock from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
       allow: allowOperators("stock"),
       since: 4,
       query: importOptions,

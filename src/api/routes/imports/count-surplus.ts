@@ -6,7 +6,7 @@ import { defaultLocation, onHand, stockAt } from "../../../market/items/item-sto
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
-import { rowQuantities, type StockChange } from "./stock-comparison.ts";
+import { countedExportAdvice, rowQuantities, type StockChange } from "./stock-comparison.ts";
 
 /** `hasLocation`: whether the user or a heading has said that the row's `quantity` is only that at `default`. */
 export function countSurplusQuestion(
@@ -30,7 +30,7 @@ export function countSurplusQuestion(
     const isEdited = quantity !== row.exported.stockAt(location).quantity;
     const after = added + (isEdited ? onHand(place) : place.quantity);
     if (after > quantity)
-      return `${about} ends with ${after} units where the file has ${quantity}, because only the edits of an export are applied, as differences. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". Otherwise import without --set-stock.`;
+      return `${about} ends with ${after} units where the file has ${quantity}, because only the edits of an export are applied, as differences. ${countedExportAdvice} Otherwise import without --set-stock.`;
   }
   return undefined;
 }

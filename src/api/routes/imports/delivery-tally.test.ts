@@ -29,13 +29,13 @@ async function openMugShop(t: TestContext) {
 test("the advice for a column of received units leads to a delivery, and never to a count", async (t) => {
   const { world, stockOf } = await openMugShop(t);
   const message = await importErrorMessage(world, twelveMugs, setStockQuery);
-  assert.match(message, /--delivery NAME instead of --set-stock/);
+  assert.match(message, /use `bazaar receive`/);
   assert.doesNotMatch(message, /--column/);
-  assert.match(userFacingErrorMessage({ message }), /choose “add a delivery” above\.$/);
-  assert.match(await importWarnings(world, twelveMugs), /does not add its units.* --delivery/);
+  assert.match(userFacingErrorMessage({ message }), /choose “Receive a delivery” above\.$/);
+  assert.match(await importWarnings(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
   assert.match(
     await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery),
-    /--delivery.*all units in stock/,
+    /bazaar receive.*all units in stock/,
   );
   assert.match(
     await importWarnings(world, twelveMugs, "?setStock=true&column=quantity=2&dryRun=true"),

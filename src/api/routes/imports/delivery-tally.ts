@@ -1,4 +1,5 @@
 /** Adds up the rows of a delivery: what the file lists, which identifies it, and what each item receives. */
+import { setImmediate } from "node:timers/promises";
 import type { AddedDelivery, StockDelivery } from "../../../features/imports/deliveries.ts";
 import { equalHash, HashSum, hash128 } from "../../../lib/hash128.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
@@ -6,6 +7,8 @@ import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel } from "../../spreadsheets/columns/item-row.ts";
+import { visitRecords } from "../../spreadsheets/data-records.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 import { rowQuantities, toStockChange } from "./stock-comparison.ts";
@@ -15,6 +18,17 @@ const deliveredQuantities = (row: ItemFileRow) => rowQuantities(row).filter(({ q
 /** A name that is typed again may differ in letter case and white space. The result is stored, and must not change. */
 export const foldDeliveryName = (name: string): string =>
   name.normalize("NFKC").toLowerCase().trim().replace(/\s+/g, " ");
+
+/** Whether a file lists the same units as a delivery that was added. This uses up the file's rows. */
+export async function repeatsDelivery(file: ItemFile, earlier: AddedDelivery): Promise<boolean> {
+  const tally = new DeliveryTally(earlier.name, earlier, true);
+  let isReadable = true;
+  await visitRecords(file.rows(), setImmediate, (row) => {
+    if ("problem" in row) isReadable = false;
+    else if (!("isSkipped" in row)) tally.list(row);
+  });
+  return isReadable && !tally.differs;
+}
 
 export class DeliveryTally {
   /** The delivery that the market already has under this name. */

@@ -32,7 +32,7 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import type { ErrorKind } from "../../http/request/problem.ts";
-import { type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { malformed, type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
@@ -43,10 +43,13 @@ import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/u
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
 import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
-import { openItemFile } from "../../spreadsheets/item-file.ts";
+import { type ItemFile, type ItemFileOptions, openItemFile } from "../../spreadsheets/item-file.ts";
+import type { Answers } from "../../spreadsheets/stock-doubts.ts";
+import { openStockFile } from "../../spreadsheets/stock-file.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
-import { DeliveryTally, foldDeliveryName } from "./delivery-tally.ts";
-import { parseAnswers } from "./import-job.ts";
+import { CountTally } from "./count-tally.ts";
+import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "./delivery-tally.ts";
+import { type ImportJob, importJobs, isStockJob, jobProblem, parseAnswers } from "./import-job.ts";
 import { ImportLocations, renamingAdvice } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";
@@ -66,7 +69,7 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 export const importOptions = {
   job: parameter(
     "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. The last two change only stock. With a job, every doubt is a problem with `choices`. Without one, it is a warning.",
-    oneOfWords("edit", "receive", "count"),
+    oneOfWords(...importJobs),
   ),
   answer: repeatedParameter(
     "The `answer` of one of a problem's `choices`, such as `quantity=Ship Qty`. Repeat it for each question. It needs `job`.",
@@ -86,7 +89,7 @@ export const importOptions = {
   ),
   skipUnknown: parameter("Add no items: skip and list the rows that match none.", queryBoolean),
   similar: parameter(
-    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless the market runs with `--import-similar ask`.",
+    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless there is a `job` or the market runs with `--import-similar ask`.",
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
@@ -101,7 +104,10 @@ export const importOptions = {
     }),
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
-  newLocation: repeatedParameter("Confirms that this location is new.", textList),
+  newLocation: repeatedParameter(
+    "Confirms that this location is new. With `job=count`, it is only new to the items, and must exist.",
+    textList,
+  ),
   sameLocation: repeatedParameter("`NAME=EXISTING`: the file's name for an existing location.", textList),
   requireLocation: parameter("Refuse a count whose units may not lie at `default`.", queryBoolean),
   refuseSurplus: parameter(
@@ -116,8 +122,16 @@ export const importOptions = {
 type ImportOptions = ValuesOf<typeof importOptions>;
 
 const choices = describe(
-  "Set if the problem is a question. Send the file again with the `answer` of one choice. `units` is the total that the choice reads.",
-  array(reply({ answer: string, label: string }, { units: integer })),
+  "Set if the problem is a question. Send the file again with the `answer` of one choice.",
+  array(
+    reply(
+      {
+        answer: describe("The value for the parameter `answer`.", string),
+        label: describe("The choice in words.", string),
+      },
+      { units: describe("The total of the rows in question, if read in this way.", integer) },
+    ),
+  ),
 );
 
 export const fileProblemSchema = namedSchema(
@@ -151,6 +165,30 @@ async function readDelivery(reads: TableReads, name: string): Promise<AddedDeliv
   return (await reads.readFeatureRows(query, deliveriesTable.row, connectorsSince))[0];
 }
 
+/**
+ * Opens a file with its job's reader, or returns the problems and questions that prevent that. A delivery that the
+ * market already has (`earlier`) adds nothing, so nothing is asked: it is a repetition if any reading of the file is.
+ */
+async function openFile(
+  bytes: Uint8Array,
+  job: ImportJob | undefined,
+  options: ItemFileOptions & { readonly answers: Answers },
+  earlier: AddedDelivery | undefined,
+): Promise<ItemFile | FileProblem | FileProblem[]> {
+  if (!isStockJob(job)) return await openItemFile(bytes, { ...options, ...(job && { job }) }, setImmediate);
+  const opened = await openStockFile(bytes, { ...options, job }, setImmediate);
+  if ("problem" in opened) return opened;
+  const { questions, readings } = opened;
+  const [first] = readings;
+  if (first === undefined || (questions.length > 0 && earlier === undefined)) return [...questions];
+  if (earlier !== undefined)
+    for (const read of readings.slice(1)) {
+      const file = await read();
+      if (!("problem" in file) && (await repeatsDelivery(file, earlier))) return await read();
+    }
+  return await first();
+}
+
 export class ItemImporter {
   readonly #context: RouteContext;
   readonly #importSlot = new ImportSlot();
@@ -162,7 +200,9 @@ export class ItemImporter {
   import(call: Call<undefined, ImportOptions>): void {
     const { http, query: options } = call;
     const { rules } = this.#context.replicas;
+    const contradiction = jobProblem(options);
     const early =
+      (contradiction && malformed(contradiction)) ||
       (options.delivery && rulesVersionProblem(rules, connectorsSince, "deliveries")) ||
       (options.delivery && options.setStock && fileRefusedProblem([countAndDeliveryProblem], 1)) ||
       (options.note && rulesVersionProblem(rules, accessSince, "notes"));
@@ -188,7 +228,9 @@ export class ItemImporter {
       dryRun = false,
       setStock = false,
       decimal,
-      similar = settings.importSimilar,
+      job,
+      answer: answers = new Map(),
+      similar = job ? "ask" : settings.importSimilar,
       delivery: name,
       note = name && shortenText(`Delivery ${name}`),
       column: namedColumns = new Map(),
@@ -196,7 +238,7 @@ export class ItemImporter {
     } = options;
     const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
     const reads = await TableReads.open(this.#context);
-    const locations = new ImportLocations(await reads.locations());
+    const locations = new ImportLocations(await reads.locations(), !isStockJob(job));
     const unusable =
       locations.recordAnswers(options.newLocation, options.sameLocation) ??
       (options.location !== undefined && locations.find(options.location) === undefined
@@ -212,27 +254,35 @@ export class ItemImporter {
       currency,
       decimals,
       namedColumns,
+      answers,
+      setStock,
       isDelivery: name !== undefined,
       formerTitles: new Map(earlier.flatMap(({ titles }) => [...titles])),
       hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
       ...mark,
       ...others,
     };
-    const file = await openItemFile(bytes, reading, () => setImmediate());
+    const received = name === undefined ? undefined : await readDelivery(reads, name);
+    const file = await openFile(bytes, job, reading, received);
+    if (Array.isArray(file)) return respondProblem(http, fileRefusedProblem(file, file.length));
     if ("problem" in file) return respondProblem(http, fileRefusedProblem([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
     if (wrong !== undefined) return respondProblem(http, fileRefusedProblem([wrong], 1));
     const hasLocation = options.location !== undefined || !file.columns.has("quantity");
-    const delivery =
-      name === undefined ? undefined : new DeliveryTally(name, await readDelivery(reads, name), hasLocation);
+    const delivery = name === undefined ? undefined : new DeliveryTally(name, received, hasLocation);
     const comparison = {
+      job,
+      answers,
       delivery,
+      count: job === "count" ? new CountTally(answers, hasLocation || file.stores.length > 0) : undefined,
       setStock,
       similar,
       skipUnknown: options.skipUnknown === true,
-      asksAboutLocations: settings.importLocations === "ask",
-      asksAboutSurplus: settings.importSurplus === "ask" || options.refuseSurplus === true,
-      requiresLocation: options.requireLocation === true && options.location === undefined,
+      asksAboutLocations: job !== undefined || settings.importLocations === "ask",
+      asksAboutSurplus:
+        job !== undefined || settings.importSurplus === "ask" || options.refuseSurplus === true,
+      requiresLocation:
+        (job !== undefined || options.requireLocation === true) && options.location === undefined,
       recognized: new Map(earlier.flatMap(({ items }) => [...items])),
       market: this.#context.config.cluster,
       maxStock: this.#context.maxQuantity,
@@ -290,7 +340,7 @@ export class ItemImporter {
     }
     const summary = {
       dryRun,
-      ...buildImportSummary(file, plan, setStock, isInterrupted, delivery),
+      ...buildImportSummary(file, plan, isInterrupted, delivery),
       addedLocations: delivery?.earlier ? [] : locations.added,
     };
     return respondData(

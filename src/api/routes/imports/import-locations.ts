@@ -19,6 +19,8 @@ import { rowQuantities } from "./stock-comparison.ts";
 
 export const renamingAdvice = "For a renamed location, use --same-location NAME=EXISTING.";
 
+export const binsAdvice = `If the file's locations are bins, use \`bazaar count\` with ${columnFlag("location", "")}.`;
+
 /** An error message lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
 
@@ -28,14 +30,19 @@ export class ImportLocations {
   readonly added: LocationDefinition[] = [];
   /** The names of the locations whose stock is not for sale. */
   readonly notForSaleNames = new Set<string>();
+  /** The first names that were refused because the file may add no locations. */
+  readonly unknownNames = new Set<string>();
   readonly #locationsByName = new Map<string, LocationDefinition>();
   /** What the user has said about the file's names, by `nameKey`: which location each means, or that it is new. */
   readonly #aliases = new Map<string, LocationDefinition>();
   readonly #confirmedNames = new Set<string>();
   /** A suggestion is costly, so only the problems that a reply lists get one. */
   #suggestionsLeft: number = importLimits.listed;
+  readonly #mayAdd: boolean;
 
-  constructor(existing: readonly LocationDefinition[] = []) {
+  /** `mayAdd`: whether the file may add locations. */
+  constructor(existing: readonly LocationDefinition[] = [], mayAdd = true) {
+    this.#mayAdd = mayAdd;
     for (const location of [{ name: defaultLocation, sells: true }, ...existing]) this.#register(location);
   }
 
@@ -106,6 +113,10 @@ export class ImportLocations {
     if (known?.sells && !sells)
       return `The location ${quoteCellText(known.name)} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
+    if (!this.#mayAdd) {
+      if (this.unknownNames.size < importLimits.listed) this.unknownNames.add(given);
+      return `${this.notFoundMessage(given)} If the rows name bins, say so with ${columnFlag("location", "")}. ${renamingAdvice}`;
+    }
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
     if (wrong !== undefined) return `The location ${quoteCellText(name)} ${wrong}.`;
@@ -116,20 +127,26 @@ export class ImportLocations {
   }
 
   /** Returns the row with its locations named as in the market, or an error message if one is unusable. */
-  resolveRow(given: ItemFileRow, { addsLocations, columns }: ItemFile): ItemFileRow | string {
+  resolveRow(
+    given: ItemFileRow,
+    { addsLocations, columns, shop }: ItemFile,
+    setStock: boolean,
+  ): ItemFileRow | string {
     const notStockedAt = given.notStockedAt?.flatMap((name) => this.find(name)?.name ?? []);
     const row = notStockedAt ? { ...given, notStockedAt } : given;
     if (row.stocks === undefined) return row;
+    const advice = setStock
+      ? binsAdvice
+      : `To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`;
     const stocks = new Map<string, ImportedLocationStock>();
     for (const { location: name, quantity } of rowQuantities(row)) {
       const location =
-        addsLocations || this.isConfirmedNew(name)
+        addsLocations || !this.#mayAdd || this.isConfirmedNew(name)
           ? this.findOrAdd({ name })
-          : (this.find(name) ??
-            `${this.notFoundMessage(name)} To add all that the file names, use ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}. ${renamingAdvice}`);
+          : (this.find(name) ?? `${this.notFoundMessage(name)} ${advice} ${renamingAdvice}`);
       if (typeof location === "string") return location;
       if (stocks.has(location.name))
-        return `The item has two quantities for ${quoteCellText(location.name)}, under different names. Delete one, or say that the location is new.`;
+        return `The item has two quantities for ${quoteCellText(location.name)}, under different names. ${setStock && !shop && columns.has("location") ? binsAdvice : "Write all of its units there under one name."}`;
       stocks.set(location.name, { location: location.name, quantity });
     }
     const committed = row.committed?.map((at) => ({

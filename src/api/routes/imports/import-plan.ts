@@ -17,11 +17,14 @@ import type { ItemFileRow, TableVariant } from "../../spreadsheets/columns/item-
 import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
+import type { CountTally } from "./count-tally.ts";
 import type { DeliveryTally } from "./delivery-tally.ts";
+import { type ImportJob, isStockJob } from "./import-job.ts";
 import { ImportLinks } from "./import-links.ts";
-import { ImportLocations } from "./import-locations.ts";
+import { binsAdvice, ImportLocations } from "./import-locations.ts";
 import {
   type ComparisonOptions,
   compareMatchedRow,
@@ -31,6 +34,12 @@ import {
   type RowComparison,
   scientificNotationSkuWarning,
 } from "./item-comparison.ts";
+import {
+  describeItemConflict,
+  findItemConflict,
+  type ItemConflict,
+  itemConflictQuestion,
+} from "./item-conflicts.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, toListedChange } from "./listed-change.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
@@ -63,6 +72,10 @@ interface PlanOptions
   readonly asksAboutSurplus?: boolean;
   /** Set if the file is a delivery. */
   readonly delivery?: DeliveryTally | undefined;
+  readonly count?: CountTally | undefined;
+  /** With a job, a doubt about the file is a question. Without one, it is a warning. */
+  readonly job?: ImportJob | undefined;
+  readonly answers?: Answers;
   readonly recognized?: TitleCorrections["items"] | undefined;
 }
 
@@ -77,6 +90,16 @@ function nextBatchSize({ byProduct }: CandidateItems): number {
   return rows;
 }
 
+/** `isStock`: whether the repeated row has units of an existing item. No advice may lose a row's units. */
+function repeatedRowAdvice({ possibleOptions }: ItemFile, isStock: boolean): string {
+  const store = possibleOptions.find((heading) => /store|shop|warehouse|branch/i.test(heading));
+  const byStore = store ? `If they count different locations, use ${columnFlag("location", store)}. ` : "";
+  const advice = isStock
+    ? "For a count, use `bazaar count`. For a delivery, use `bazaar receive`."
+    : "If they are different goods, give them different names and skus.";
+  return `${byStore}${advice} Otherwise merge them into one row, with all of the item's units.`;
+}
+
 export class ImportPlan {
   added = 0;
   changed = 0;
@@ -86,8 +109,6 @@ export class ImportPlan {
   /** How many of the skipped rows match no item, and the first of them. */
   unknownCount = 0;
   readonly unknownItems: Pick<ItemFileRow, "line" | "name" | "sku">[] = [];
-  /** The file's locations that may be other ones under a new name. */
-  doubtfulLocations: readonly string[] = [];
   /**
    * The number of rows whose quantity was ignored because their item already exists, and orders may have changed its
    * stock.
@@ -103,6 +124,10 @@ export class ImportPlan {
   problemCount = 0;
   warningCount = 0;
   readonly warnings: FileWarning[] = [];
+  /** What the import does where a job would have asked. These warnings come before all others. */
+  readonly unasked: string[] = [];
+  readonly count: CountTally | undefined;
+  readonly replacesStock: boolean;
   readonly changes: ListedChange[] = [];
   readonly problems: FileProblem[] = [];
   /** The encoded changes, split into parts that are each submitted as one command. */
@@ -112,6 +137,11 @@ export class ImportPlan {
   readonly #options: ComparisonOptions & PlanOptions;
   readonly #itemsMax: number;
   readonly #locations: ImportLocations;
+  /** If there is a tally, matched rows go to it, and only its changes of stock are written. */
+  readonly #tally: DeliveryTally | CountTally | undefined;
+  readonly #itemConflicts: ItemConflict[] = [];
+  readonly #newPrices: { readonly name: string; readonly from: number; readonly to: number }[] = [];
+  #possiblyRenamed: readonly string[] = [];
   #rowsWritten = 0;
   #locationsWritten = 0;
   readonly #links = new ImportLinks();
@@ -140,6 +170,9 @@ export class ImportPlan {
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
     this.#file = file;
+    this.count = options.count;
+    this.replacesStock = options.setStock || options.count !== undefined;
+    this.#tally = options.delivery ?? options.count;
     const namesInFile = new Map(file.stores.map(({ name }) => [locations.find(name)?.name, name]));
     this.#renamedLocations = new RenamedLocationDetector(file, locations.added);
     this.#titleCorrectionDetector = new TitleCorrectionDetector(shop?.hasNoIds === true, options.similar);
@@ -149,7 +182,7 @@ export class ImportPlan {
         ...options,
         columns: new Set(columns.keys()),
         hasMereIds,
-        isDelivery: options.delivery !== undefined,
+        stockFile: options.delivery ? ("delivery" as const) : options.count && ("count" as const),
         mayHaveTotals,
         requiresLocation: options.requiresLocation === true && file.stores.length === 0,
         aside: locations.notForSaleNames,
@@ -188,8 +221,11 @@ export class ImportPlan {
       if (row === yieldPoint) continue;
       if ("problem" in row) this.#reportProblem(row);
       else if ("isSkipped" in row) this.skipped++;
-      else if (delivery?.list(row) === false && !row.invalid)
-        this.#recordOutcome(row, { kind: "skipped", note: "The row is skipped, because it has no units." });
+      else if (this.#tally?.list(row) === false && !row.invalid)
+        this.#recordOutcome(row, {
+          kind: "skipped",
+          note: `The row is skipped, because it has no ${delivery ? "units" : "count"}.`,
+        });
       // A repeated delivery is not matched again, because its items may have been renamed since.
       else if (delivery?.earlier === undefined) rows.push(row);
       if (rows.length < this.#rowsPerComparison) continue;
@@ -212,8 +248,13 @@ export class ImportPlan {
     for (const [id, question] of this.#possibleDuplicates)
       if (!this.#linesByItem.has(id)) this.#reportProblem(question);
     if (this.problemCount === 0 && !(await this.#detectCorrectedTitles(find))) return false;
+    const conflict = itemConflictQuestion(this.#itemConflicts);
+    if (conflict !== undefined) this.#reportProblem(conflict);
+    // An item's total is known only if all rows were matched.
+    if (this.count !== undefined && this.problemCount === 0) await this.#planCount(this.count);
     this.#reportDoubleCounts();
     if (delivery !== undefined && delivery.earlier === undefined) this.#planDelivery(delivery);
+    if (!isStockJob(this.#options.job) && delivery?.earlier === undefined) this.#reportFileDoubts();
     for (const planned of this.#postponedRows) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
@@ -229,6 +270,11 @@ export class ImportPlan {
   get corrections(): TitleCorrections | undefined {
     const { corrections } = this.#titleCorrectionDetector;
     return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
+  }
+
+  /** The file's locations that may be other ones under a new name. */
+  get doubtfulLocations(): readonly string[] {
+    return [...this.#locations.unknownNames, ...this.#possiblyRenamed];
   }
 
   async #detectCorrectedTitles(find: FindItems): Promise<boolean> {
@@ -247,12 +293,51 @@ export class ImportPlan {
 
   #reportDoubleCounts(): void {
     const [names, questions] = this.#renamedLocations.doubts((at) => this.#locations.isAnswered(at));
-    this.doubtfulLocations = names;
+    this.#possiblyRenamed = names;
+    const added = this.#locations.added.find(({ name }) => names.includes(name));
+    if (added && this.#options.setStock && !this.#file.shop && this.#file.columns.has("location"))
+      questions.unshift({
+        problem: `This import adds ${quoteCellText(added.name)} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
+      });
     const asWarning = ({ problem, ...where }: FileProblem): FileWarning => ({ ...where, warning: problem });
     this.#reportDoubts(this.#options.asksAboutLocations ? questions : questions.map(asWarning));
     for (const surplus of this.#surpluses)
       if (this.#options.asksAboutSurplus) this.#reportProblem(surplus);
       else this.#addWarning(surplus.line, surplus.problem);
+  }
+
+  #reportFileDoubts(): void {
+    for (const { warning, ...question } of this.#file.questions) {
+      const isAboutJob = question.choices?.[0]?.answer.startsWith("job=");
+      // A file of only new items can be neither a delivery nor a count.
+      if (isAboutJob && this.changed + this.unchanged === 0) continue;
+      const prices = isAboutJob ? this.#describeNewPrices() : "";
+      if (this.#options.job) this.#reportProblem({ ...question, problem: question.problem + prices });
+      else this.unasked.push(warning + prices);
+    }
+  }
+
+  #describeNewPrices(): string {
+    const { 0: first, length } = this.#newPrices;
+    if (first === undefined) return "";
+    const { decimals } = this.#options;
+    const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
+    return ` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${quoteCellText(first.name)} from ${from} to ${to}.`;
+  }
+
+  async #planCount(count: CountTally): Promise<void> {
+    let read = 0;
+    for (const counted of count.changes(this.#options)) {
+      if (++read % importLimits.variantsPerTurn === 0) await setImmediate();
+      if (counted === undefined) continue;
+      if ("problem" in counted) this.#reportProblem(counted);
+      else {
+        const { row, change } = counted;
+        if ("note" in change) this.#file.notes.add(row.line, change.note);
+        const planned = this.#recordChange(row, change);
+        if (planned !== undefined) this.#postponedRows.push(planned);
+      }
+    }
   }
 
   #planDelivery(delivery: DeliveryTally): void {
@@ -277,7 +362,7 @@ export class ImportPlan {
 
   async #compareRows(given: readonly ItemFileRow[], find: FindItems): Promise<boolean> {
     const rows = given.flatMap((row) => {
-      const resolved = this.#locations.resolveRow(row, this.#file);
+      const resolved = this.#locations.resolveRow(row, this.#file, this.#options.setStock);
       if (typeof resolved === "string") this.#reportProblem({ line: row.line, problem: resolved });
       return typeof resolved === "string" ? [] : resolved;
     });
@@ -338,6 +423,17 @@ export class ImportPlan {
       const problem = `The file adds the location ${quoteCellText(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
       return void this.#reportProblem({ line, problem });
     }
+    const conflict = findItemConflict(row, found.items);
+    if (conflict && isStockJob(this.#options.job)) {
+      const item = conflict.items.get(this.#options.answers?.get("item") ?? "");
+      if (item === undefined) return void this.#itemConflicts.push(conflict);
+      return this.#recordOutcome(row, compareMatchedRow({ line }, item, this.#options));
+    }
+    if (conflict)
+      this.#addWarning(
+        line,
+        `${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`,
+      );
     const { item: recognized, options } = this.#options.recognized?.get(line) ?? {};
     if (row.source !== undefined && this.#findSources !== undefined) {
       const match = this.#sourceMatcher.match(row, row.source, found);
@@ -398,27 +494,30 @@ export class ImportPlan {
     if (compared.kind === "unknown" && ++this.unknownCount <= importLimits.listedUnknown)
       this.unknownItems.push({ line, ...(name && { name }), ...(sku && { sku }) });
     if (compared.kind === "skipped" || compared.kind === "unknown") return void this.skipped++;
-    if (this.#options.delivery !== undefined && compared.kind !== "added") {
-      const problem = this.#options.delivery.receive(row, compared.item);
+    if (this.#tally !== undefined && compared.kind !== "added") {
+      const problem = this.#tally.receive(row, compared.item);
       this.#addWarning(line, compared.warning);
       if (problem !== undefined) this.#reportProblem({ line, problem });
-      else if (compared.item.links?.uses)
+      else if (this.#options.delivery && compared.item.links?.uses)
         this.#file.notes.add(
           line,
           "Only the bundle's own stock rises, and not that of the items that it uses.",
         );
       return undefined;
     }
+    return this.#recordChange(row, compared, source);
+  }
+
+  /** Like `#recordOutcome`, for a row that must be the only one of its item. */
+  #recordChange(row: ItemFileRow, compared: ItemDifference, source?: ItemSource): PlannedRow | undefined {
+    const { line } = row;
     const earlier = this.#findDuplicateLine(line, compared);
     if (earlier !== undefined) {
-      const store = this.#file.possibleOptions.find((heading) =>
-        /store|shop|warehouse|branch/i.test(heading),
+      const advice = repeatedRowAdvice(
+        this.#file,
+        compared.kind !== "added" && rowQuantities(row).length > 0,
       );
-      const advice = store
-        ? `If they count different locations, use ${columnFlag("location", store)}. Otherwise delete`
-        : "Delete";
-      const problem = `Line ${earlier} is about the same item. ${advice} one of them, or give them different names and skus.`;
-      return void this.#reportProblem({ line, problem });
+      return void this.#reportProblem({ line, problem: `Line ${earlier} is about the same item. ${advice}` });
     }
     const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);
     if (uncounted) return void this.#reportProblem({ line, problem: uncounted });
@@ -436,11 +535,14 @@ export class ImportPlan {
       this.#renamedLocations.recordItem(row, compared.item, compared.edit);
       const hasLocation = this.#file.stores.length > 0 || this.#locations.isAnswered(defaultLocation);
       const surplus =
-        this.#options.setStock && countSurplusQuestion(row, compared.item, compared.edit, hasLocation);
+        this.replacesStock && countSurplusQuestion(row, compared.item, compared.edit, hasLocation);
       if (surplus) this.#surpluses.push({ line, problem: surplus });
       const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
       if (unread !== undefined) this.#file.notes.add(line, unread);
       this.#addWarning(line, compared.warning);
+      const { item, edit } = compared;
+      if (edit.priceMinor !== undefined)
+        this.#newPrices.push({ name: item.name, from: item.priceMinor, to: edit.priceMinor });
       if (compared.keptStock) this.keptStocks++;
     }
     this.#addWarning(line, unshippedOrdersWarning(compared));

@@ -21,7 +21,6 @@ function deliverySummary({ earlier, record, listedUnits }: DeliveryTally): objec
 export function buildImportSummary(
   file: ItemFile,
   plan: ImportPlan,
-  setStock: boolean,
   isInterrupted: boolean,
   tally?: DeliveryTally,
 ): object {
@@ -33,7 +32,7 @@ export function buildImportSummary(
   ]);
   const general = [
     ...(isInterrupted ? [dryRunInterruptedWarning] : []),
-    ...stockWarnings(file, plan, setStock, tally !== undefined).map((warning) => ({ warning })),
+    ...stockWarnings(file, plan).map((warning) => ({ warning })),
     ...file.notes.warnings(),
   ];
   const warnings = [...general, ...plan.warnings].slice(0, importLimits.listed);

@@ -46,7 +46,8 @@ export interface ComparisonOptions extends StockOptions {
   readonly shopFile?: "catalog" | "inventory";
   /** Whether a row that matches no item is skipped, instead of adding one. */
   readonly skipUnknown?: boolean;
-  readonly isDelivery?: boolean;
+  /** Set if the file changes only stock, so that it adds no items. */
+  readonly stockFile?: "delivery" | "count" | undefined;
 }
 
 type ItemEdit = Omit<
@@ -213,9 +214,9 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
   if (options.skipUnknown) return { kind: "unknown" };
   const orSkip = "To skip such rows, say --skip-unknown.";
-  if (options.isDelivery)
+  if (options.stockFile)
     return refuseRow(
-      `There is no item ${sku === undefined ? quoteCellText(name ?? "") : `with the sku ${quoteCellText(sku)}`}, and a delivery adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`,
+      `There is no item ${sku === undefined ? quoteCellText(name ?? "") : `with the sku ${quoteCellText(sku)}`}, and a ${options.stockFile} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`,
     );
   if (shopFile === "inventory")
     return refuseRow(

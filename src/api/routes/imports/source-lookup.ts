@@ -4,6 +4,7 @@
  */
 import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { exceedsNameLength } from "../../../market/values/names.ts";
 import { scientificNotationCodes } from "../../spreadsheets/cells/spoiled-codes.ts";
 import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
@@ -72,15 +73,20 @@ export async function lookUpCandidates(
   const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
   if (related === undefined) return undefined;
   const sources = new Map([...relatives, ...related].map(({ item, source }) => [item, source]));
+  const labels = rows
+    .flatMap((row) => row.labels?.map(({ text }) => text))
+    .filter((text) => text && !exceedsNameLength(text));
   const matching = await find({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
     names: distinct([
+      ...labels,
       ...names.map((one) => one?.name),
       ...rows.flatMap(({ baseName, otherName, variant }) => [baseName, otherName, variant?.name]),
     ]),
-    skus: distinct(
-      rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...scientificNotationCodes(sku ?? "")]),
-    ),
+    skus: distinct([
+      ...labels,
+      ...rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...scientificNotationCodes(sku ?? "")]),
+    ]),
   });
   if (matching === undefined) return undefined;
   // Remove duplicates: a large look-up is split into several requests, and two of them may return the same item.

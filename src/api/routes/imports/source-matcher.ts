@@ -120,7 +120,8 @@ export class SourceMatcher {
   match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | string | undefined {
     const key = sourceKey(source.stored);
     const first = this.#linesBySource.get(key) ?? row.line;
-    if (first !== row.line) return `Line ${first} is about the same item. Delete one of them.`;
+    if (first !== row.line)
+      return `Line ${first} is about the same item. Merge them into one row, with all of the item's units.`;
     this.#linesBySource.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
     const known = findItemBySource(source.stored, found);

@@ -68,7 +68,7 @@ test("an import reads stock from a `counted` column, but warns and ignores that 
   for (const other of ["quantity", "stock"])
     assert.match(
       await importWarnings(world, `sku,${other},counted\nM,10,9`, setStockQuery),
-      /was read\. Both .* and "counted"/,
+      /10 units from .*"counted" has 9/,
     );
   assert.equal(await count("sku,total qty,counted\nM,8,"), 5);
   assert.equal(await count("sku,expected,counted\nM,10,9"), 6);

@@ -77,6 +77,10 @@ const readAsOnHandNote =
 const readAsAvailableNote =
   'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
 
+/** An export's unedited quantities leave out the reserved units, which a count would deduct again. */
+export const countedExportAdvice =
+  "If you counted the shelf, empty the quantities that you did not count, and use `bazaar count`.";
+
 const quantityTooLargeMessage = "The quantity is too large.";
 const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
 
@@ -149,7 +153,7 @@ export function compareStocks(
     note ??=
       "The count raises the stock. If parcels have left since the count, their units would be sold again.";
   if (added > 0 && !isCount && setStock && item.committed)
-    return `For ${quoteCellText(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. If you counted the shelf, delete the column "as exported", and replace "quantity" in the headings by "on hand". To add units, import without --set-stock.`;
+    return `For ${quoteCellText(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without --set-stock.`;
   if (added > 0 && !isCount && item.committed !== undefined)
     note ??=
       "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";

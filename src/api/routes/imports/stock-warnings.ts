@@ -10,7 +10,7 @@ import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { ImportPlan } from "./import-plan.ts";
 
-const deliveryAdvice = "To add a delivery to the stock, say --delivery NAME";
+const deliveryAdvice = "To add a delivery to the stock, use `bazaar receive`.";
 
 function yesNoColumnWarning({ columns }: ItemFile): string {
   const heading = columns.get("quantity");
@@ -29,27 +29,19 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
   const delivered = ignoredColumns.filter(isDeliveredHeading);
   if (delivered.length > 0)
     return {
-      problem: `The units under ${listHeadings(delivered)} were delivered, so they are not a count of the stock. ${deliveryAdvice} instead of --set-stock.`,
+      problem: `The units under ${listHeadings(delivered)} were delivered, so they are not a count of the stock. ${deliveryAdvice}`,
     };
   return {
-    problem: `Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. ${deliveryAdvice} instead of --set-stock. If a column counts all units in stock, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
+    problem: `Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${listHeadings(ignoredColumns)}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
   };
 }
 
 /** Returns the stock warnings that concern the whole file. */
-export function stockWarnings(
-  file: ItemFile,
-  plan: ImportPlan,
-  setStock: boolean,
-  isDelivery: boolean,
-): readonly string[] {
-  const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoColumnWarning(file)] : [])];
-  const delivered = [file.columns.get("quantity") ?? "", ...file.ignoredColumns()].find(isDeliveredHeading);
-  if (delivered !== undefined && !isDelivery && plan.changed + plan.unchanged > 0)
-    warnings.unshift(
-      `The column ${JSON.stringify(delivered)} suggests a delivery, but this import ${setStock ? "replaces the stock" : "does not add its units"}. ${deliveryAdvice}${setStock ? " instead of --set-stock" : ""}.`,
-    );
-  if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");
+export function stockWarnings(file: ItemFile, plan: ImportPlan): readonly string[] {
+  const warnings = [...plan.unasked, ...file.doubts, ...(file.mayBeYesNo ? [yesNoColumnWarning(file)] : [])];
+  if (plan.count) warnings.unshift("A count replaces all of an item's bins at that location.");
+  if (plan.replacesStock && !plan.hasQuantities)
+    warnings.push("No stock is replaced, because no row has a quantity.");
   if (plan.hasForeignRows && plan.changed > 0)
     warnings.push(
       "The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.",

@@ -1,0 +1,56 @@
+/** Finds the rows of a delivery or count whose cells name different items, such as one item's sku and another's name. */
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { appendCodeToName } from "../../spreadsheets/item-names.ts";
+import type { CandidateItemIndex } from "./item-comparison.ts";
+import { isSameName } from "./item-likeness.ts";
+import { importLimits } from "./limits.ts";
+import { quoteCellText } from "./quote-cell-text.ts";
+
+export interface ItemConflict {
+  readonly line: number;
+  /** The item that each cell names, keyed by the cell's heading. */
+  readonly items: ReadonlyMap<string, ItemRow>;
+}
+
+const describes = (text: string, { name, sku = "", title, links }: ItemRow): boolean =>
+  [name, title, links?.product?.name].some((own) => own !== undefined && isSameName(own, text)) ||
+  isSameName(name, appendCodeToName(text, sku));
+
+/** Text that names no item is no conflict, because suppliers have their own names and codes. */
+export function findItemConflict(
+  { line, labels = [] }: ItemFileRow,
+  found: CandidateItemIndex,
+): ItemConflict | undefined {
+  const items = new Map<string, ItemRow>();
+  for (const { heading, text } of labels) {
+    const item = found.withSku(text) ?? found.withName(text);
+    const [first] = items.values();
+    // A variant's row may have the name of its product, which is also that of the product's shared stock.
+    if (item) items.set(heading, first && first !== item && describes(text, first) ? first : item);
+  }
+  return new Set(items.values()).size > 1 ? { line, items } : undefined;
+}
+
+export function describeItemConflict({ items }: ItemConflict): string {
+  const named = Array.from(
+    items,
+    ([heading, { name }]) => `${quoteCellText(name)} under ${quoteCellText(heading)}`,
+  );
+  return `The row names different items: ${named.join(", and ")}.`;
+}
+
+/** Asks once about all conflicts of a file. */
+export function itemConflictQuestion([first, ...others]: readonly ItemConflict[]): FileProblem | undefined {
+  if (first === undefined) return undefined;
+  const { line, items } = first;
+  const lines = others.slice(0, importLimits.listed).map((other) => other.line);
+  const more =
+    lines.length === 0
+      ? ""
+      : ` So ${lines.length === 1 ? "does line" : "do lines"} ${lines.join(", ")}${others.length > lines.length ? ", and more" : ""}.`;
+  const problem = `${describeItemConflict(first)}${more} Correct the file, or choose the column that decides in all such rows.`;
+  const choices = Array.from(items.keys(), (label) => ({ answer: `item=${label}`, label }));
+  return { line, problem, choices };
+}
