@@ -445,7 +445,7 @@ export interface Imported
     Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations" | "delivery">,
     Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
-  readonly problems: readonly ParsedReply<Api["FileProblem"]>[];
+  readonly problems: readonly ParsedReply<Api["FileProblem"], "choices">[];
   /** Up to 100 warnings about rows that are imported but may be mistakes, such as new items without stock. */
   readonly warnings: readonly ParsedReply<Api["FileWarning"]>[];
 }

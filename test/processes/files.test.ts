@@ -1,6 +1,6 @@
 /** Tests importing and exporting item files on a real market, including imports during which processes are killed. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -219,4 +219,51 @@ test("a delivery that the command line and several clients send at once is added
   assert.partialDeepStrictEqual(await (await fetch(`${url}/stocks/Jug`)).json(), {
     data: { quantity: 10, held: 2 },
   });
+});
+
+test("the guides' examples of `import`, `receive` and `count` print what the guides show, and change what they say", async () => {
+  const guides = ["files", "deliveries-and-counts"]
+    .map((name) => readFileSync(new URL(`../../docs/${name}.md`, import.meta.url), "utf8"))
+    .join("");
+  for (const [, name = "", text = ""] of guides.matchAll(/`(\w+\.csv)`:\n\n```csv\n(.*?)```/gs))
+    writeTestFile(name, text);
+  const codes = [];
+  for (const [, line = "", shown] of guides.matchAll(
+    /^\$ npx --no-install bazaar (.*?)\n(.*?)(?=^\$|^```)/gms,
+  )) {
+    const [subcommand = "", name = "", ...words] = Array.from(
+      line.matchAll(/'(.*?)'|\S+/g),
+      ([word, quoted]) => quoted ?? word,
+    );
+    const { code, stdout, stderr } = await sharedMarket().run(
+      subcommand,
+      sharedMarket().file(name),
+      ...words,
+    );
+    assert.equal(stdout + stderr, shown, line);
+    codes.push(code);
+  }
+  assert.deepEqual(codes, [0, 0, 0, 1, 0, 0]);
+  for (const [name, data] of Object.entries({
+    Mug: { quantity: 25, priceMinor: 1_290 },
+    Cup: { quantity: 100 },
+  }))
+    assert.partialDeepStrictEqual(await (await fetch(`${sharedMarket().url}/stocks/${name}`)).json(), {
+      data,
+    });
+  assert.equal((await sharedMarket().run("receive", sharedMarket().file("note.csv"))).code, 2);
+});
+
+test("the client gets the choices of a question, and answers it for a count and for a delivery", async (t) => {
+  const client = new BazaarClient({ url: sharedMarket().url });
+  t.after(() => client.close());
+  await client.importItems("name,sku,price,quantity\nPot,POT-1,9,100\n");
+  const sheet = "SKU,On Hand,Count\nPOT-1,100,93\n";
+  const problems = [{ choices: [{ answer: "quantity=Count", units: 93 }] }];
+  assert.partialDeepStrictEqual(await client.countStock(sheet), { kind: "refused", problems });
+  await client.countStock(sheet, { answers: ["quantity=Count"] });
+  const note = "SKU,Ordered,Qty Received,Unit Price\nPOT-1,10,6,4.10\n";
+  assert.equal((await client.importItems(note, { job: "edit" })).kind, "refused");
+  await client.receiveDelivery("DN 2", note, { answers: ["quantity=Qty Received"] });
+  assert.partialDeepStrictEqual(await client.item("Pot"), { item: { quantity: 99, priceMinor: 900 } });
 });

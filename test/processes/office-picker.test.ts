@@ -37,6 +37,13 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     within.getByRole("button", { name, exact: true }).first().click();
   const box = (name: string) => page.getByRole("combobox", { name, exact: true });
   const told = (text: string) => page.getByRole("status").getByText(text).waitFor();
+  const choose = (name: string | RegExp) => page.getByRole("radio", { name }).check();
+  const startImport = async (job: string, text: string): Promise<void> => {
+    await open("/import");
+    await choose(job);
+    const buffer = Buffer.from(text);
+    await page.getByLabel("File of items").setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
+  };
   const matches = page.getByRole("listbox").getByRole("option");
   const add = (name: string, more: object = {}) =>
     api("POST", "items", { name, priceMinor: 1_250, quantity: 7, ...more });
@@ -210,9 +217,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
   });
 
   await t.test("an import shows the file's own columns, and asks where its units lie", async () => {
-    await open("/import");
-    const buffer = Buffer.from("Artikel,Preis,Bestand,covers bundles,Limit\nNib,3,9,yes,2\n");
-    await page.getByLabel("File of items").setInputFiles({ name: "new.csv", mimeType: "text/csv", buffer });
+    await startImport("Edit items", "Artikel,Preis,Bestand,covers bundles,Limit\nNib,3,9,yes,2\n");
     await page.getByRole("alert").getByText("at which location").waitFor();
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     assert.deepEqual(await main.locator(".choices").first().locator("option:checked").allTextContents(), [
@@ -250,21 +255,17 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await page.waitForURL(/item=Boot$/);
   });
 
-  await t.test("a count asks whether a location is new, and can skip unknown items", async () => {
-    await open("/import");
-    const buffer = Buffer.from("name,on hand @ St. Mary\nNib,8\nQuill,2\n");
-    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
-    await box("Stock of existing items").selectOption("true");
+  await t.test("a count asks which location an unknown name means, and can skip unknown items", async () => {
+    await startImport("Count the stock", "name,on hand @ St. Mary\nNib,8\nQuill,2\n");
+    await main.getByText("Choose above what each location is").waitFor();
+    assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
+    await assertAccessible(page, "the question about a location");
+    assert.equal(await main.locator("option", { hasText: "a new location" }).count(), 0);
+    await box("The location “St. Mary” is").selectOption("the same as north");
     await main.getByText("choose “skip them” above").waitFor();
     await box("Unknown items").selectOption("skip them");
     await main.getByText("1 unknown item skipped").click();
     await main.getByText("Line 3: Quill").waitFor();
-    await main.getByText('The total of "Nib" goes from 9 to 17.').waitFor();
-    assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
-    await assertAccessible(page, "the question about a location");
-    await box("The location “St. Mary” is").selectOption("a new location");
-    await main.getByRole("button", { name: "Import", exact: true, disabled: false }).waitFor();
-    await box("The location “St. Mary” is").selectOption("the same as north");
     await click("Import");
     await told("1 changed");
     assert.equal((await api("GET", "items/Nib")).quantity, 8);
@@ -272,10 +273,8 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a count asks about an item's first stock at an existing location", async () => {
     await api("POST", "locations", { name: "Pier" });
-    await open("/import");
-    const buffer = Buffer.from("name,on hand @ Pier\nNib,2\n");
-    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
-    await box("Stock of existing items").selectOption("true");
+    await startImport("Count the stock", "name,on hand @ Pier\nNib,2\n");
+    await main.getByText('The total of "Nib" goes from 8 to 10.').waitFor();
     await box("The location “Pier” is").selectOption("the same as Pier");
     await click("Import");
     await page.waitForURL(/items$/);
@@ -283,10 +282,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
   });
 
   await t.test("a count can say that its location is the existing default", async () => {
-    await open("/import");
-    const buffer = Buffer.from("name,on hand @ default\nNib,2\n");
-    await page.getByLabel("File of items").setInputFiles({ name: "count.csv", mimeType: "text/csv", buffer });
-    await box("Stock of existing items").selectOption("true");
+    await startImport("Count the stock", "name,on hand @ default\nNib,2\n");
     await box("The location “default” is").selectOption("the existing default");
     await click("Import");
     await page.waitForURL(/items$/);
@@ -295,13 +291,9 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a delivery needs a name, and is added once", async () => {
     const preview = async (): Promise<void> => {
-      await open("/import");
-      const buffer = Buffer.from("name,Qty Received\nNib,5\n");
-      await page
-        .getByLabel("File of items")
-        .setInputFiles({ name: "note.csv", mimeType: "text/csv", buffer });
-      await main.getByText("choose “add a delivery” above").waitFor();
-      await box("Stock of existing items").selectOption("add a delivery");
+      await startImport("Edit items", "name,Qty Received\nNib,5\n");
+      await main.getByText("choose “Receive a delivery” above").waitFor();
+      await choose("Receive a delivery");
       await main.getByText("Name the delivery above").waitFor();
       await page.getByLabel("Name of the delivery").pressSequentially("DN 7");
       await box("Units without a location lie at").selectOption("north");
@@ -313,6 +305,26 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await main.getByText("already added 5 units on").waitFor();
     assert.equal((await api("GET", "items/Nib")).quantity, 17);
   });
+
+  await t.test(
+    "a count has no preview until its questions are answered, and an answer can be changed",
+    async () => {
+      await add("Cup", { sku: "CUP-1", quantity: 100 });
+      await startImport("Count the stock", "SKU,On Hand,Count\nCUP-1,100,90\nCUP-1,,93\n");
+      await box("Units without a location lie at").selectOption("default");
+      await main.getByText("Answer each question above").waitFor();
+      await choose(/On Hand.*100 units/);
+      await main.getByText("The file changes nothing.").waitFor();
+      await choose(/Count.*183 units/);
+      await main.getByText("Answer each question above").waitFor();
+      assert.equal(await main.getByRole("button", { name: "Import", exact: true }).count(), 0);
+      await assertAccessible(page, "questions about a count");
+      await choose(/recounts.*: 93 units/);
+      await click("Import");
+      await told("1 changed");
+      assert.equal((await api("GET", "items/Cup")).quantity, 93);
+    },
+  );
 
   await t.test("an item's page shows who changed its price, also after many orders", async () => {
     const { id } = await add("Vase", { priceMinor: 1_200, quantity: 100 });

@@ -78,10 +78,12 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await page.getByLabel("Your key").fill(secret);
     await page.keyboard.press("Enter");
   };
-  const importFile = (text: string) =>
-    page
+  const importFile = async (text: string): Promise<void> => {
+    await page.getByRole("radio", { name: "Edit items" }).check();
+    await page
       .getByLabel("File of items")
       .setInputFiles({ name: "items.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
+  };
 
   await t.test(
     "the back office rejects a wrong API key, and opens the bookmarked screen after a valid sign-in",

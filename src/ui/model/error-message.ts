@@ -51,6 +51,7 @@ const withFormLabels = (message: string): string =>
       const label = importJobLabels[command === "import" ? "edit" : (command as ImportJob)];
       return `${initial === "U" ? "Choose" : "choose"} “${label}” above`;
     })
+    .replace('say so with --column location="".', "choose “not read” for that column above.")
     .replace(/say --new-location .*/, "say above which location it is.")
     .replace(/, as in --location default.*/, " under “Units without a location lie at” above.")
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")

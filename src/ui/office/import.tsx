@@ -300,6 +300,7 @@ function FileImport(props: {
         choose={(name) => {
           setAssigned({ ...assigned, ...(now && { [now]: "" }), ...(name && { [name]: heading }) });
           setQuestions([]);
+          if (now === "location") setLocationAnswers(new Map());
         }}
       />
     );
