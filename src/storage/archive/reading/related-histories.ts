@@ -102,7 +102,7 @@ async function openIfRelated(
   ];
 }
 
-type Ancestry = Pick<MarketOrigin, "market" | "secret" | "restorations">;
+type Ancestry = Pick<MarketOrigin, "cluster" | "market" | "secret" | "restorations">;
 
 /**
  * The position up to which two different markets have the same history, or `undefined` if they are unrelated. An equal
@@ -113,6 +113,10 @@ export function lastCommonPosition(own: Ancestry, other: Ancestry): number | und
   if (own.secret !== other.secret || own.market !== other.market || forks.length === 0) return undefined;
   return Math.min(...forks.map(({ backupPosition }) => backupPosition));
 }
+
+/** Whether two histories have a common beginning, because they are copies or restores of one market. */
+export const areRelated = (a: Ancestry, b: Ancestry): boolean =>
+  a.cluster === b.cluster || lastCommonPosition(a, b) !== undefined;
 
 const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
