@@ -77,7 +77,7 @@ export async function openStockFile(
     const names = header.shop ? !isOwn : isOpen || chosen !== undefined;
     const named = names ? new Map(namedColumns).set("quantity", heading) : namedColumns;
     const changed = {
-      ...(isOwn ? header : withQuantityAt(header, place)),
+      ...(isOwn ? rows.header : withQuantityAt(rows.header, place)),
       mayBeYesNo: header.mayBeYesNo && !names,
     };
     return readItemTable({ ...rows, header: changed }, { ...options, namedColumns: named }, pause);
