@@ -54,5 +54,11 @@ test("an erased customer is gone from every replica, even one that was down duri
   await call(`${market.url}/holds/${hold}/confirm`, { body: {} });
   assert.match((await market.run("forget-customer", "--hold", hold)).stdout, /erased from 1 order/);
   assert.doesNotMatch((await call(`${market.url}/changes?after=1000&limit=1000`)).body, /Elm Street/);
+
+  await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "buy", customer: "ed" } });
+  await call(`${market.url}/orders/1202/payment`, { body: { paid: "unpaid" } });
+  const debtor = await market.run("forget-customer", "ed", "--if-settled");
+  assert.match(debtor.stderr, /#1202: unpaid, the buyer owes \d+/);
+  assert.match(debtor.stdout, /erased from 1 order/);
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

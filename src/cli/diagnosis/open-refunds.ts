@@ -1,4 +1,4 @@
-/** Finds unsettled and unconfirmed refunds before an erasure, which removes the references that are needed to pay them. */
+/** Finds open refunds and unpaid orders before an erasure, which removes what is needed to pay or collect them. */
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { Balance } from "../../market/money/balance.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
@@ -6,7 +6,8 @@ import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/co
 export interface OpenRefund {
   readonly orders: readonly number[];
   readonly references: readonly string[];
-  readonly need: { readonly reason: string; readonly amountMinor: number };
+  /** Absent if the purchase is only unpaid. */
+  readonly need: { readonly reason: string; readonly amountMinor: number } | undefined;
   /** Absent if the market runs a version without balances. */
   readonly balance: Balance | undefined;
 }
@@ -16,13 +17,18 @@ export async function findOpenRefunds(
   data: string,
   filter: Readonly<Record<string, string>>,
 ): Promise<readonly OpenRefund[] | undefined> {
-  const query = new URLSearchParams({ ...filter, unconfirmed: "true" });
+  const query = new URLSearchParams({ ...filter, unconfirmed: "true", unpaid: "true" });
   const found: OpenRefund[] = [];
   for (;;) {
     const response = await requestAsOperator(data, `purchases?${query}`);
     if (!response.ok) {
       const message = await errorMessageOf(response);
       if (response.status === 404) return undefined;
+      // Release 0.8 refuses this parameter.
+      if (response.status === 400 && query.has("unpaid")) {
+        query.delete("unpaid");
+        continue;
+      }
       throw new CommandFailure(exitCodes.failure, message, ["Nothing was erased."]);
     }
     const page = (await response.json()) as { readonly data: readonly OpenRefund[]; readonly next?: string };
@@ -41,11 +47,11 @@ export function describeOpenRefund({ orders, references, need, balance }: OpenRe
     buyer: `the buyer owes ${amountMinor} in minor units`,
     shop: `you owe the buyer ${amountMinor} in minor units`,
     nobody: "nothing is owed",
-    unknown: `up to ${need.amountMinor} in minor units in doubt`,
+    unknown: need ? `up to ${need.amountMinor} in minor units in doubt` : "the amount is not known",
   }[owedBy];
   const refunds =
     providerRefundsMinor === undefined
       ? ""
       : ` Refunds at the provider should total ${providerRefundsMinor}.`;
-  return `Money is open for order #${orders.join(", #")}: ${need.reason}, ${debt}, payments ${JSON.stringify(references)}.${refunds}`;
+  return `Money is open for order #${orders.join(", #")}: ${need?.reason ?? "unpaid"}, ${debt}, payments ${JSON.stringify(references)}.${refunds}`;
 }

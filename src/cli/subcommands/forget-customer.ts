@@ -33,10 +33,14 @@ async function purchaseFilter(
   return number === undefined ? undefined : { order: `${number}` };
 }
 
-/** Names the open refunds while their references are still known. With `--if-settled`, they prevent the erasure. */
+/**
+ * Names the open refunds while their references are still known. With `--if-settled`, they prevent the erasure. A
+ * purchase that is only unpaid gets a warning.
+ */
 async function checkRefunds(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
   const filter = await purchaseFilter(flags, customer);
-  const open = filter ? await findOpenRefunds(flags.data, filter) : [];
+  const found = filter ? await findOpenRefunds(flags.data, filter) : [];
+  const open = found?.filter(({ need }) => need);
   const lines = open?.map(describeOpenRefund) ?? ["This market is too old to list its open refunds."];
   if (flags["if-settled"] && lines.length > 0)
     throw new CommandFailure(exitCodes.failure, "Nothing was erased, because refunds may be unpaid.", [
@@ -46,6 +50,10 @@ async function checkRefunds(flags: Flags, customer: string | undefined): Promise
   if (open?.length && !flags.json)
     console.error(
       `${lines.join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
+    );
+  for (const unpaid of found?.filter(({ need }) => !need) ?? [])
+    console.error(
+      `${describeOpenRefund(unpaid)} After the erasure, Bazaar cannot tell you who the buyer is.`,
     );
   return open ?? [];
 }
