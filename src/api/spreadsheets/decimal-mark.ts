@@ -10,12 +10,10 @@ import {
 import { priceDecimalMark } from "./cells/price-decimal-mark.ts";
 import type { TableRecord } from "./cells/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
-import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import { numberColumns } from "./columns/item-columns.ts";
+import { isAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
 import { type PausableIterable, visitRecords } from "./data-records.ts";
 import type { TableHeader } from "./table-header.ts";
-
-const moneyHeadingPattern = /\b(price|cost|amount|total)$/i;
 
 /**
  * Finds out whether the file's numbers use a decimal point or a decimal comma. Returns an error if that stays
@@ -43,9 +41,8 @@ export async function findDecimalMark(
     ...numberColumns.flatMap((column) => columns.get(column) ?? []),
     ...stores.map(({ place }) => place),
   ];
-  const meaningOf = createHeadingRecognizer(currency);
   const unreadMoneyPlaces = (columns.has("price") ? [] : headings).flatMap((heading, place) =>
-    meaningOf(heading)?.column === "price" || moneyHeadingPattern.test(heading) ? place : [],
+    isPriceHeading(heading) || isAmountHeading(heading) ? place : [],
   );
   const rows = await visitRecords(records, pause, ({ line, cells }) => {
     for (const place of unreadMoneyPlaces) {

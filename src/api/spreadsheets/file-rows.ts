@@ -13,6 +13,7 @@ import { contradicts } from "./columns/rival-columns.ts";
 import { type PausableIterable, recordProblem, visitRecords, yieldPoint } from "./data-records.ts";
 import { LocationRowMerger } from "./location-rows.ts";
 import type { ShopRowConverter } from "./shop-rows.ts";
+import type { RowLabeler, RowSkipper } from "./stock-rows.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /** A row that does not describe an item. One of the import's warnings says why it was skipped. */
@@ -35,9 +36,9 @@ interface ReadContext {
   readonly reader: Pick<ShopRowConverter, "read" | "columnIndexesRead">;
   readonly notes: WarningCollector;
   readonly skipUnknown: boolean;
-  /** Says why a row is skipped without being read, if it is. */
-  readonly skip: ((cells: readonly string[]) => string | undefined) | undefined;
-  readonly label: ((cells: readonly string[]) => Pick<ItemFileRow, "bin" | "labels">) | undefined;
+  /** Says why a row is skipped or refused without being read, if it is. */
+  readonly skip: RowSkipper | undefined;
+  readonly label: RowLabeler | undefined;
 }
 
 const totalRowNamePattern =
@@ -87,7 +88,9 @@ function readRecord(
   if (copy !== undefined) return copy.problem;
   const note = (sentence: string): void => notes.add(line, sentence);
   const given = cellsByColumn(cells, header);
-  const own = skip?.(cells) ?? reader.read(cells, given, note);
+  const verdict = skip?.(cells);
+  if (verdict && "problem" in verdict) return verdict.problem;
+  const own = verdict?.skipped ?? reader.read(cells, given, note);
   if (typeof own === "string") {
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };

@@ -223,7 +223,7 @@ export async function readItemTable(
     notes,
     skipUnknown,
     skip: isStock && !shop ? createRowSkipper(header, isDelivery) : undefined,
-    label: changesStock && !header.columns.has("exported") ? createRowLabeler(header, currency) : undefined,
+    label: changesStock && !header.columns.has("exported") ? createRowLabeler(header, options) : undefined,
   });
   const rows = header.columns.has("location") && !isTallied ? await mergeLocationRows(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));

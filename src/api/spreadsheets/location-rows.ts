@@ -58,6 +58,7 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
     variant: _variant,
     otherName: _otherName,
     bin: _bin,
+    binLocation: _binLocation,
     labels: _labels,
     ...values
   } = row;

@@ -9,6 +9,7 @@ import {
   isRuledOut,
   saysCounted,
   saysDelivered,
+  saysStock,
   suggestsUnits,
 } from "./columns/stock-headings.ts";
 import { dataRecords, visitRecords } from "./data-records.ts";
@@ -63,6 +64,7 @@ export async function findCandidatePlaces(
     ...ofShop.map((one) => shop?.placeOf(one)),
   ]);
   const meaningOf = createHeadingRecognizer(currency);
+  const hasPlainUnits = [...named].some((i) => !saysStock(heading(i)) || saysCounted(heading(i)));
   // Whatever is under `Count` or `Received`, even nothing, the numbers beside it may be only what was expected.
   const others = [...new Set([...named, ...numeric])].filter(
     (i) =>
@@ -70,8 +72,8 @@ export async function findCandidatePlaces(
       (numeric.has(i) || saysCounted(heading(i)) || saysDelivered(heading(i))) &&
       !isRuledOut(heading(i)) &&
       [undefined, "quantity", "unit"].includes(meaningOf(heading(i))?.column) &&
-      // If no heading suggests units, `Shelf` may have the units on the shelf.
-      !(named.size > 0 && isPlaceHeading(heading(i))),
+      // Alone or beside `On hand`, `Shelf` may have the units on the shelf.
+      !(hasPlainUnits && isPlaceHeading(heading(i))),
   );
   return [...(own.length > 0 ? [own] : []), ...others.map((i) => [i])];
 }
@@ -83,7 +85,7 @@ function moneyIn(cell = ""): number {
 
 /**
  * Adds up and compares the first `candidatesMax` columns. It drops a column such as `Amount` if its cells show that it
- * is money: one has a fraction, or each is the row's price times another candidate.
+ * is money: one has a fraction, or cents that another candidate lacks, or each is the row's price times another candidate.
  */
 export async function compareCandidates(
   { bytes, encoding, header, sheet }: FoundTable<TableHeader>,
@@ -125,13 +127,15 @@ export async function compareCandidates(
         one.hiddenUnits = (one.hiddenUnits ?? 0) + units;
     }
     for (const one of all) one.agreesWith = one.agreesWith.filter((other) => row.get(other) === row.get(one));
+    const hasCents = ({ places }: QuantityCandidate): boolean =>
+      /[.,]\d\d$/.test(cells[places[0] ?? -1] ?? "");
     for (const one of amounts) {
       const amount = moneyIn(cells[one.places[0] ?? -1]);
       const isMultipleOf = (price: number): boolean =>
         all.some(
           (other) => !amounts.includes(other) && Math.abs(price * Number(row.get(other)) - amount) < 0.01,
         );
-      if (!Number.isInteger(amount)) fractional.add(one);
+      if (!Number.isInteger(amount) || (hasCents(one) && !all.every(hasCents))) fractional.add(one);
       if (!prices.some((i) => isMultipleOf(moneyIn(cells[i])))) multiples.delete(one);
     }
   });

@@ -5,7 +5,13 @@
 import type { Doubt } from "./cells/file-problem.ts";
 import { listHeadings } from "./columns/column-choice.ts";
 import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
-import { saysCounted, saysDelivered, saysStock } from "./columns/stock-headings.ts";
+import {
+  isLineAmountHeading,
+  isPriceHeading,
+  saysCounted,
+  saysDelivered,
+  saysStock,
+} from "./columns/stock-headings.ts";
 import type { FoundTable } from "./found-table.ts";
 import { candidatesMax, type QuantityCandidate } from "./quantity-candidates.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -76,6 +82,7 @@ export function areRivals(
   return (
     candidates.some((one) => !candidates[0]?.agreesWith.includes(one)) ||
     (job === "count" && meanings.size > 1) ||
+    // Further columns were not compared.
     candidates.length === candidatesMax
   );
 }
@@ -96,7 +103,7 @@ export function quantityDoubt(
   const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;
   return {
     line: header.line,
-    problem: `Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}.`,
+    problem: `Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`,
     choices,
     warning: `This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${remedies[job]}`,
   };
@@ -118,6 +125,15 @@ const jobs = {
   },
 } as const;
 
+/** The heading of the lines' amounts, if the table has a quantity, a price and an amount, as an invoice does. */
+function invoiceAmountHeading(header: TableHeader): string | undefined {
+  const { headings } = header;
+  const quantity = headings[header.columns.get("quantity") ?? -1];
+  if (quantity === undefined || saysStock(quantity) || isExport(header)) return undefined;
+  const amount = headings.find((one) => one !== quantity && isLineAmountHeading(one));
+  return headings.some((one) => one !== amount && isPriceHeading(one)) ? amount : undefined;
+}
+
 /** Doubts a file that looks like another job. `read` are the headings of the quantity, or all headings in an edit. */
 export function jobDoubt(
   job: keyof typeof jobs,
@@ -125,7 +141,7 @@ export function jobDoubt(
   read: readonly string[],
 ): Doubt | undefined {
   const signs = {
-    receive: read.find(saysDelivered),
+    receive: read.find(saysDelivered) ?? (job === "receive" ? undefined : invoiceAmountHeading(header)),
     count: read.find(
       (one) => saysCounted(one) || (job === "receive" && (saysStock(one) || isExport(header))),
     ),
@@ -140,9 +156,11 @@ export function jobDoubt(
   const advice = `To ${jobs[other].action}, use \`bazaar ${jobs[other].command}\`.`;
   // Once a delivery has replaced the stock, receiving it would add its units to the wrong number.
   const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";
+  // An export's quantities are the units for sale, so a count would deduct the reserved units again.
+  const caution = other === "edit" ? " If so, first empty the quantities that you did not count." : "";
   return {
     line: header.line,
-    problem: `${sign}. Do you want to ${jobs[job].action} anyway? ${advice}`,
+    problem: `${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`,
     choices: [{ answer: `job=${job}`, label: `Yes, ${jobs[job].action}` }],
     warning: `${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
   };

@@ -73,6 +73,7 @@ const cases: Record<string, readonly Case[]> = {
     ["receive", "Pos,Item No,EAN,Description,Qty,Price,Amount / 1,M,4006381333931,Mug,6,4.10,24.60", "M 6"],
     ["receive", "#,SKU,Qty,Unit Price,Line Total / 1,M,6,4,24 / 2,C,2,1.50,3.00", "M 6; C 2"],
     ["receive", "Line #,Order No,SKU,Zorp,Cost / 1,77,M,6,4", "M 6"],
+    ["receive", "Carton No,SKU,Qty,Price,Amount / 1,M,10,4.00,36.00", "M 10"],
     ["receive", "Description,Line Qty / Mug,6", "Mug 6"],
     ["receive", "SKU,Ordered,Shipped / M,6,6.0 / C,0,", "M 6; C"],
     ["count", "Location,Main / SKU,Count,Counted by,Count date / M,0,, / C,,,", "M 0; C"],
@@ -83,7 +84,10 @@ const cases: Record<string, readonly Case[]> = {
     ["receive", note, "quantity=Quantity 10; quantity=Ship Qty 6; quantity=Backorder 4"],
     ["receive", "SKU,Qty,Zorp / M,4,6 / C,6,4", "quantity=Qty 10; quantity=Zorp 10"],
     ["receive", "SKU,Qty,Amount / M,2,24", "quantity=Qty 2; quantity=Amount 24"],
-    ["receive", "SKU,Qty,Price,Total / M,2,4.10,24.00", "quantity=Qty 2; quantity=Total 24"],
+    ["receive", "SKU,Qty,Price,Total / M,2,4.10,24", "quantity=Qty 2; quantity=Total 24"],
+    ["receive", "SKU,Qty,Price,Total / M,2.00,4.10,24.00", "quantity=Qty 2; quantity=Total 24"],
+    ["receive", "SKU,Qty,Received to date / M,10,6", "quantity=Qty 10; quantity=Received to date 6"],
+    ["count", "SKU,On Hand,Shelf / M,10,6", "quantity=On Hand 10; quantity=Shelf 6"],
     ["receive", "SKU,Qty,No. of zorps / M,2,6 pcs", "quantity=Qty 2; quantity=No. of zorps 6"],
     ["receive", "SKU,Qty,Qty, / M,1,2,3", "quantity=2 1; quantity=3 2; quantity=4 3"],
     ["receive", `SKU,Qty,Zorp / ${"M,1, 1 / ".repeat(600)}C,1,2`, "quantity=Qty 601; quantity=Zorp 602"],
@@ -92,6 +96,12 @@ const cases: Record<string, readonly Case[]> = {
     ["count", "SKU,Available,On hand / C,5,5", "quantity=Available 5; quantity=On hand 5"],
     ["count", "SKU,Shelf,Backroom / C,5,7", "quantity=Shelf 5; quantity=Backroom 7"],
     ["count", "sku,quantity,quantity @ north,Count / M,1,2,4", "quantity=@ 3; quantity=Count 4"],
+  ],
+  "packs, orders and differences are read as units only after a question": [
+    ["receive", "SKU,Cartons / M,4", "quantity=Cartons 4"],
+    ["receive", "SKU,Qty Ordered / M,4", "quantity=Qty Ordered 4"],
+    ["count", "SKU,Variance / M,2", "quantity=Variance 2"],
+    ["receive", "SKU,S,L / M,6,6", "quantity=S 6; quantity=L 6"],
   ],
   "only an answer that was offered settles a question": [
     ["receive", note, "M 6", { quantity: "Ship Qty" }],
@@ -103,6 +113,7 @@ const cases: Record<string, readonly Case[]> = {
   "a file that looks like another job is a question": [
     ["receive", "SKU,Count / M,6", "job=receive"],
     ["count", "SKU,Qty Received / M,6", "job=count"],
+    ["count", "SKU,Qty,Unit Price,Amount / M,12,4.10,49.20", "job=count"],
     ["count", note, "job=count", { quantity: "Ship Qty" }],
     ["count", "sku,quantity,as exported / M,6,", "job=count"],
   ],
@@ -118,6 +129,9 @@ const cases: Record<string, readonly Case[]> = {
     ["receive", "SKU,Bin,Qty / M,A,2 / M,B,3 / M,Subtotal,5", "M a 2; M b 3"],
     ["receive", "Name,Qty / Mug,2 / Colgate Total,2", "Mug 2; Colgate Total 2"],
     ["count", "SKU,Bin,Count / M,A,2 / M,B,3 / ,C,5", "M a 2; M b 3; line 4 refused"],
+    ["receive", "SKU,Description,Qty / M,Mug,6 / M,Mug,7 / M,Subtotal,13", "M 6; M 7"],
+    ["receive", "SKU,Bin,Qty / M,Total,5 / M,A,2 / M,B,3", "line 2 refused; M a 2; M b 3"],
+    ["count", "SKU,Count / M,6 / C,7 / ,7", "M 6; C 7; line 4 refused"],
     ["count", "SKU,Count / M,-1", "line 2 refused"],
   ],
 };
@@ -156,5 +170,22 @@ test("an import says what it read in spite of a doubt", async () => {
     /^.*100 units from "Quantity"; "Stock" has 93.*$/,
   );
   assert.match(await warnings("SKU,Qty Received,Unit Price / M,12,4.10", {}), /suggests a delivery/);
+  assert.match(await warnings("SKU,Qty,Unit Price,Amount / M,12,4.10,49.20", {}), /suggests a delivery/);
   assert.equal(await warnings("SKU,Qty,Thread count,Ship weight / M,12,400,2", {}), "");
+});
+
+test("a market with locations does not ignore the one warehouse that a sheet names", async () => {
+  const file = bytesOf("SKU,Warehouse,Count / M,north,6");
+  for (const [given, questions] of [
+    [{ hasLocations: true }, 1],
+    [{ hasLocations: true, location: "north" }, 0],
+    [{}, 0],
+  ] as const) {
+    const opened = await openStockFile(
+      file,
+      { ...market, ...given, job: "count", answers: new Map() },
+      pause,
+    );
+    assert.equal("questions" in opened && opened.questions.length, questions);
+  }
 });

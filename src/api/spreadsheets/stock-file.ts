@@ -5,7 +5,7 @@
 import { type FileProblem, headingsToOffer } from "./cells/file-problem.ts";
 import { listHeadings } from "./columns/column-choice.ts";
 import { withOnlyDeliveryColumns } from "./columns/delivery-columns.ts";
-import { isPlaceHeading, isSiteHeading } from "./columns/stock-headings.ts";
+import { isPlaceHeading, isSiteHeading, saysOtherUnits, suggestsUnits } from "./columns/stock-headings.ts";
 import { columnFlag } from "./columns/user-column-mapping.ts";
 import { dataRecords, visitRecords } from "./data-records.ts";
 import { type FoundTable, findTable, withoutHiddenRows } from "./found-table.ts";
@@ -57,7 +57,7 @@ export async function openStockFile(
     };
 
   const chosen = all.find((one) => candidateName(one, header) === answers.get("quantity"));
-  const isDoubtful = areRivals(job, header, all) || all.every(({ heading }) => isPlaceHeading(heading));
+  const isDoubtful = areRivals(job, header, all) || mayAllBeWrong(all.map(({ heading }) => heading));
   const isOpen = !chosen && !isNamed && (answers.has("quantity") || isDoubtful);
   const possible = chosen ? [chosen] : all;
   const distinct = isOpen ? possible : possible.slice(0, 1);
@@ -89,6 +89,11 @@ export async function openStockFile(
   };
 }
 
+/** Whether columns that agree need a confirmation: a lone `Cartons`, or the sizes `S`, `M` and `L` with 6 each. */
+const mayAllBeWrong = (headings: readonly string[]): boolean =>
+  headings.every((one) => isPlaceHeading(one) || saysOtherUnits(one)) ||
+  (headings.length > 1 && !headings.some(suggestsUnits));
+
 function withQuantityAt(header: TableHeader, place: number | undefined): TableHeader {
   const columns = new Map(header.columns);
   if (place === undefined) columns.delete("quantity");
@@ -96,11 +101,11 @@ function withQuantityAt(header: TableHeader, place: number | undefined): TableHe
   return { ...header, columns, stores: place === undefined ? header.stores : [] };
 }
 
-/** Refuses to put the units of several warehouses at one location, unless the user has said so. */
+/** Refuses to ignore the warehouses that a file names, unless the user has said where its units are. */
 async function siteProblems(
   { bytes, encoding, header }: FoundTable<TableHeader>,
   quantities: readonly number[],
-  { namedColumns, isDelivery, hasLocations }: ItemFileOptions,
+  { namedColumns, isDelivery, hasLocations, location }: ItemFileOptions,
   pause: () => Promise<void>,
 ): Promise<FileProblem[]> {
   const { line, headings, columns } = header;
@@ -111,6 +116,9 @@ async function siteProblems(
   await visitRecords(dataRecords(bytes, encoding, header), pause, ({ cells }) => {
     if (sites.size < 2 && cells[place] && namesItem(cells, header)) sites.add(cells[place]);
   });
-  const problem = `The column ${JSON.stringify(headings[place])} names several places, such as ${listHeadings([...sites])}. If they are locations of the market, use ${columnFlag("location", headings[place])}. If all belong to one location, use ${columnFlag("location", "")}.`;
-  return sites.size < 2 ? [] : [{ line, problem, headings: headingsToOffer(headings) }];
+  const problem = `The column ${JSON.stringify(headings[place])} names places, such as ${listHeadings([...sites])}. If they are locations of the market, use ${columnFlag("location", headings[place])}. If all belong to one location, use ${columnFlag("location", "")}.`;
+  const isLocationKnown = !hasLocations || location !== undefined;
+  return sites.size <= (isLocationKnown ? 1 : 0)
+    ? []
+    : [{ line, problem, headings: headingsToOffer(headings) }];
 }

@@ -8,6 +8,10 @@ import { isCodeHeading, isPlaceHeading } from "./columns/stock-headings.ts";
 import { quantityPlaces, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
+export type RowLabeler = (cells: Cells) => Pick<ItemFileRow, "bin" | "binLocation" | "labels">;
+export type RowSkipper = (
+  cells: Cells,
+) => { readonly skipped: string } | { readonly problem: string } | undefined;
 
 /** Bounds the work for each row. Further columns of bins or labels are not read. */
 const columnsMax = 8;
@@ -27,8 +31,8 @@ export function namesItem(cells: Cells, header: TableHeader): boolean {
 /** Returns a function that reads a row's bin and labels. The sku is the first label, and the name the next. */
 export function createRowLabeler(
   header: TableHeader,
-  currency: string,
-): (cells: Cells) => Pick<ItemFileRow, "bin" | "labels"> {
+  { currency, location }: { readonly currency: string; readonly location?: string | undefined },
+): RowLabeler {
   const { headings, columns } = header;
   const meaningOf = createHeadingRecognizer(currency);
   const taken = [columns.get("location"), ...quantityPlaces(header)];
@@ -43,47 +47,47 @@ export function createRowLabeler(
   return (cells) => {
     const text = (i: number): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(bins.map(text).join(" ")).trim();
+    const binLocation = text(columns.get("location") ?? -1) || location;
     // A shop's titles name products, and not their variants.
     const filled = header.shop ? [] : names.filter((i) => cells[i]);
     return {
-      ...(bin !== "" && { bin }),
+      ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       labels: filled.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
     };
   };
 }
 
 /**
- * Returns a function that must see every row in order, and says why a row is skipped, if it is. A row with units is
+ * Returns a function that must see every row in order, and says why a row is skipped or refused, if it is. A row with units is
  * skipped only if they are the sum of the rows above: of all, of those since the last total, or of the last item's.
  */
-export function createRowSkipper(
-  header: TableHeader,
-  isDelivery: boolean,
-): (cells: Cells) => string | undefined {
+export function createRowSkipper(header: TableHeader, isDelivery: boolean): RowSkipper {
   const places = quantityPlaces(header);
-  // A count asks about a bin named `Total`. A delivery adds up all rows of an item.
-  const bin = isDelivery ? header.headings.findLastIndex(isPlaceHeading) : -1;
-  let [all, section, ofItem, rows, lastItem] = [0, 0, 0, 0, ""];
+  let [all, section, ofItem, lastUnits, lastItem] = [0, 0, 0, 0, ""];
   return (cells) => {
     const item = itemText(cells, header);
     if (item === "" && !places.some((i) => /\p{N}/u.test(cells[i] ?? "")))
-      return "it has neither an item nor a quantity";
+      return { skipped: "it has neither an item nor a quantity" };
     const units = places.reduce((sum, i) => sum + (readInteger(cells[i] ?? "") ?? 0), 0);
-    const isTotal =
-      item === ""
-        ? cells.some((cell) => totalPattern.test(cell)) ||
-          (rows > 1 && cells.every((cell, i) => cell === "" || places.includes(i)))
-        : // Spreadsheets name an item's subtotal as in `MUG-1 Total`.
-          totalPattern.test(item.replace(`${lastItem} `, "")) ||
-          (item === lastItem && totalPattern.test(cells[bin] ?? ""));
-    if (isTotal && [all, section, ofItem].includes(units)) {
+    // A count asks about an item's rows itself, but a delivery would add them all up.
+    const saysTotal = (item === "" || isDelivery) && cells.some((cell) => totalPattern.test(cell));
+    // Spreadsheets name an item's subtotal as in `MUG-1 Total`.
+    const isLabelled = saysTotal || totalPattern.test(item.replace(`${lastItem} `, ""));
+    const isBare = units !== lastUnits && cells.every((cell, i) => cell === "" || places.includes(i));
+    const isOfRowsAbove = item === lastItem || !saysTotal || !namesItem(cells, header);
+    if ((isLabelled || isBare) && isOfRowsAbove && [all, section, ofItem].includes(units)) {
       section = 0;
-      return "it is the sum of rows above";
+      return { skipped: "it is the sum of rows above" };
     }
+    if (saysTotal && units > 0)
+      return {
+        problem:
+          "This row looks like a total, but is not the sum of the rows above it. If it is a total, delete the row. Otherwise delete that word.",
+      };
     ofItem = item === lastItem ? ofItem + units : units;
     all += units;
     section += units;
-    rows++;
+    lastUnits = units;
     lastItem = item;
     return undefined;
   };

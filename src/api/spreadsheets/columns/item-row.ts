@@ -135,6 +135,8 @@ export interface ItemFileRow extends RowIdentity {
   readonly exported?: ExportedItem;
   /** In a count, the row's bin: its cells under headings such as `Aisle` and `Shelf`, folded and joined by spaces. */
   readonly bin?: string;
+  /** The location of the bin, which is known even if the row's count is blank. Absent for the default location. */
+  readonly binLocation?: string;
   /** In a delivery or a count, the filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }

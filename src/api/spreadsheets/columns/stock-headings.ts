@@ -35,19 +35,23 @@ export const saysStock = containing(
 );
 
 export const isPriceHeading = containing(
-  "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço",
+  "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",
 );
 /** Whether a heading may stand above units as well as above the price of those units. */
 export const isAmountHeading = containing(
-  "amount|amt|(?:sub)?total[e]?|sum|net|gross|ext|extended|extension|summe|gesamt|netto|brutto|totaal",
+  "amount|amt|(?:sub)?total[e]?|sum|net|gross|ext|extended|extension|summe|gesamt|netto|brutto|gp|totaal",
+);
+/** Whether a heading is that of an invoice line's amount. `Net weight` and `Gross price` are not. */
+export const isLineAmountHeading = consistingOf(
+  "(?:line|net|total)?(?:amount|total)|(?:total|ext|extended)price|(?:gesamt)?betrag|gesamt(?:preis)?|montant|importe",
 );
 const isOtherMeasure = containing(
   "value|\\S*wert|\\S*betrag|montant|importe|tax|vat|gst|mw ?st|tva|iva|disc|discount|rabatt",
-  "weight|grams|\\S*gewicht|poids|date|\\S*datum|expiry|read only|not editable",
+  "weight|grams|\\S*gewicht|poids|date|\\S*datum|expiry|by$|read only|not editable",
 );
 const isSerialNumber = consistingOf(
   `(?:po|order)?(?:line|ln|row|pos|position|seq|po|lot|batch|serial|hsn?)(?:item)?${numberWords}?|no|nr|id|sn`,
-  `(?:s|sl|sr|lfd|(?:purchase|sales)?order|invoice|delivery|tracking|tag|bestell|auftrags)${numberWords}`,
+  `(?:s|sl|sr|lfd|(?:purchase|sales)?order|invoice|delivery|tracking|tag|carton|box|pallet|page|bestell|auftrags)${numberWords}`,
 );
 export const isBarcodeHeading = containing("bar ?code|(?:ean|gtin|upc|isbn)\\d*|strichcode|barres|barras");
 export const isCodeHeading = consistingOf(
@@ -62,7 +66,13 @@ export const isSiteHeading = consistingOf(
 );
 export const isPlaceHeading: HeadingTest = (heading) => isBinHeading(heading) || isSiteHeading(heading);
 
-const saysQuantity = containing("qty|quantity");
+/** Whether a heading speaks of packs, or of units that need not be on the shelf. */
+export const saysOtherUnits = containing(
+  "cartons?|ctns?|cases?|box(?:es)?|packs?|pallets?|dozens?|kartons?|paletten?|colis|cajas",
+  "(?:back ?)?order(?:ed)?|bestell\\S*|expected|outstanding|variance|diff|difference|differenz|adjustment|damaged",
+);
+
+const saysQuantity = containing("qty|quantity|to date");
 const saysUnits = containing(amountWords);
 
 /** Whether a heading says that its numbers are not units. */
