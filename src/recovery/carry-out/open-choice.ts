@@ -1,4 +1,4 @@
-/** Opens the history that an operator has chosen to restore. */
+/** Prepares to carry out a choice that restores: opens its source, and the histories that it gives up. */
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** The source of a restore: a backup file or an archive. */
+/** Opens a source, which is a backup file or an archived history, so that it can be checked or restored. */
 
 import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
@@ -22,6 +22,7 @@ import {
 } from "../../storage/archive/reading/find-market.ts";
 import { withScratchStore } from "../../storage/archive/reading/newest-state.ts";
 import { findRelatedHistories } from "../../storage/archive/reading/related-histories.ts";
+import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { fillStore } from "../../storage/backup/restore.ts";
@@ -49,7 +50,7 @@ import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-p
  */
 export interface RestoreSource {
   readonly origin: MarketOrigin;
-  /** Whether the market has other histories, which may have parted from this one before its end. */
+  /** Whether the market has other histories, which may have forked from this one before its end. */
   readonly isForked?: boolean;
   /** The newest log index that the source has of the market with this id, whatever time is restored; 0 for none. */
   lastIndexOf(cluster: string): Promise<number>;
@@ -108,8 +109,8 @@ async function openArchiveSource(
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
   const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
-  const found = await findArchivedMarket(location);
-  const archive = { ...found, ...progress.trackArchive(found) };
+  const track = <Of extends ArchivedMarket>(of: Of): Of => ({ ...of, ...progress.trackArchive(of) });
+  const archive = track(await findArchivedMarket(location));
   const directory = resolve(data);
   const restore: ArchiveRestoreOptions = {
     archive,
@@ -148,10 +149,10 @@ async function openArchiveSource(
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
-    isForked: found.timeline !== undefined,
+    isForked: archive.timeline !== undefined,
     async lastIndexOf(cluster) {
       if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
-      const { folder } = found.timeline ? parseTimelineLocation(location) : { folder: location };
+      const { folder } = archive.timeline ? parseTimelineLocation(location) : { folder: location };
       const beside = `${dirname(isUrl(folder) ? folder : resolve(folder))}/${cluster}`;
       return await findArchivedMarket(beside).then(
         ({ inventory }) => lastArchivedIndex(inventory),
@@ -188,10 +189,9 @@ async function openArchiveSource(
         dropped = files.finish(restore.scratch, shared);
       };
       const accepted = await readAcceptedLosses(archive.objects);
-      const related = await findRelatedHistories(location, origin, accepted, warn);
-      const relatives = related.map((each) => ({ ...each, ...progress.trackArchive(each) }));
+      const related = (await findRelatedHistories(location, origin, accepted, warn)).map(track);
       const filled = await fillFromArchive(
-        { ...restore, relatives, accepted, dropped: files, onNewest },
+        { ...restore, related, accepted, dropped: files, onNewest },
         copy,
         store,
       );

@@ -1,16 +1,18 @@
 /**
- * Finds the idempotency keys that a restore must keep: those of the changes that it carries over, and those of the
+ * Finds and stores the idempotency keys that a restore keeps: those of the changes that it carries over, and those of the
  * shipped orders that it drops. These keys keep a client's retry after the restore from causing a second shipment or
  * refund.
  */
 
 import { equalHash, type Hash128 } from "../../lib/hash128.ts";
-import type { Position } from "../../lib/units.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
 import { batchOrderKey } from "../../market/core/idempotency-keys.ts";
 import type { BatchMember } from "../../market/values/request-id.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
+import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { readRange } from "../../storage/store/row-ranges.ts";
+import { applyRestoreCommand } from "./protecting-commands.ts";
 
 const bytesPerRead = 1024 * 1024;
 
@@ -19,6 +21,14 @@ export interface KeyedRequest {
   readonly key: Hash128;
   readonly body: Hash128;
   readonly batch?: BatchMember;
+}
+
+export interface ShippedOrder {
+  readonly order: OrderNumber;
+  /** The hold that became the order. */
+  readonly hold?: Hash128 | undefined;
+  /** The request that placed the order, if the order did not come from a hold. */
+  readonly request?: KeyedRequest | undefined;
 }
 
 /**
@@ -86,4 +96,25 @@ export async function findOrderRequests(
     await snapshot.close();
   }
   return requests;
+}
+
+/**
+ * Handles orders that were shipped, but that the restore drops. It stores a refusal for each order's request, so that a
+ * retry does not place the order again. If the request's idempotency key already has a stored reply, that reply stays.
+ * The commands are in features/holds/shipped-orders.ts.
+ */
+export async function refuseShippedRequests(
+  restored: ReplayedMarket,
+  parcels: readonly ShippedOrder[],
+): Promise<void> {
+  // Process the parcels by ascending order number. The reply to a batch's first order must be stored first, because
+  // only that reply holds the hash of the whole batch.
+  for (const { order: number, hold, request } of parcels.toSorted((a, b) => a.order - b.order)) {
+    if (hold !== undefined) await applyRestoreCommand(restored, { kind: "keep-shipped-hold", hold, number });
+    else if (request !== undefined) {
+      const { body, ...keyed } = request;
+      const id = { kind: "client", ...keyed, earlier: [] } as const;
+      await applyRestoreCommand(restored, { kind: "keep-shipped-key", id, number }, { body });
+    }
+  }
 }

@@ -1,7 +1,4 @@
-/**
- * Carries over the shipments, refunds, returns and cancellations that happened after the restore point. *Carrying over*
- * a change means applying it to the restored market, exactly once.
- */
+/** Carries over a given-up history's shipments, refunds, returns and cancellations, each exactly once. */
 
 import {
   type ChangeGroup,
@@ -113,17 +110,8 @@ export async function applyCarriedChange(
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
-  const states = await readPurchase(restored, order);
-  const context = {
-    market,
-    state,
-    purchase: states,
-    source,
-    sourcePurchase,
-    sourcePosition,
-    changes,
-    target,
-  };
+  const purchase = await readPurchase(restored, order);
+  const context = { market, state, purchase, source, sourcePurchase, sourcePosition, changes, target };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
   // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.
   const isShared = changes.some(

@@ -16,7 +16,7 @@ import { eventsOfKind, type RecordedEvent } from "../../market/tables/order-even
 import type { OrderState } from "../../market/tables/rows.ts";
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
-import { findOrderRequests, type KeyedRequest } from "./carried-requests.ts";
+import { findOrderRequests, type ShippedOrder } from "./carried-requests.ts";
 import {
   type LaterChange,
   orderSurvivesRestore,
@@ -34,18 +34,13 @@ export interface ShippedUnits {
   readonly locations: readonly string[];
 }
 
-export interface DroppedParcel {
+export interface DroppedParcel extends ShippedOrder {
   /**
    * The log position at which the shipment was first recorded. An earlier restore may since have copied it to another
    * position (see later-changes.ts).
    */
   readonly origin: Position;
-  readonly order: OrderNumber;
   readonly atMs: number;
-  /** The hold that became the parcel's order. */
-  readonly hold?: Hash128 | undefined;
-  /** The request that placed the parcel's order, if the order did not come from a hold. */
-  readonly request?: KeyedRequest | undefined;
   /** Whether the parcel's fulfillment was cancelled, so that it never left. */
   readonly isCancelled?: boolean;
   /** The parcel's units, except those that were returned and restocked. */
@@ -82,34 +77,34 @@ class HoldOutcomes {
 
 /**
  * Finds the shipped parcels of orders that the restore drops. `moment` is the market's state at the restore point, and
- * `source` is a later state. `shared` is the last log position that both states have in common.
+ * `end` is a later state. `shared` is the last log position that both states have in common.
  */
 export async function findDroppedParcels(
   moment: ReplayedMarket,
-  source: ReplayedMarket,
+  end: ReplayedMarket,
   shared: Position,
 ): Promise<DroppedShipping> {
   const found: (DroppedParcel & { readonly placed: Position })[] = [];
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
   const imported = itemsToImport(moment.market);
-  // The highest item id that means the same item in `moment` and in `source`. In the restored market, a higher id
+  // The highest item id that means the same item in `moment` and in `end`. In the restored market, a higher id
   // either does not exist or belongs to a different item.
   let lastSharedItem = itemCount + imported.length;
-  for await (const row of readChangesAfter(source, shared)) {
+  for await (const row of readChangesAfter(end, shared)) {
     for (const change of row.changes) {
       holds.add(change);
       if (change.kind === "item-added" && change.item.name !== imported[change.item.id - itemCount - 1])
         lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
       if (change.kind !== "order-fulfilled") continue;
       const { order } = change;
-      const state = present((await source.store.ordersNumbered([order]))[0], "a shipped order");
+      const state = present((await end.store.ordersNumbered([order]))[0], "a shipped order");
       if (await orderSurvivesRestore(moment, state)) continue;
       const parts = unreturnedUnits(change, state)
         .filter(({ id }) => id <= lastSharedItem)
         .map((part) => ({
           ...part,
-          locations: [...part.locations, ...locationsWithReducedStock(moment, source, part.id)],
+          locations: [...part.locations, ...locationsWithReducedStock(moment, end, part.id)],
         }));
       found.push({
         origin: originalPosition(row),
@@ -125,23 +120,23 @@ export async function findDroppedParcels(
   const positions = found
     .flatMap(({ hold, placed }) => (hold === undefined ? placed : []))
     .sort((a, b) => a - b);
-  const requests = await findOrderRequests(source.store, positions, shared);
+  const requests = await findOrderRequests(end.store, positions, shared);
   const parcels = found.map(({ placed, ...parcel }) => ({ ...parcel, request: requests.get(placed) }));
   return { parcels, abandonedHolds: [...holds.abandonedHoldIds] };
 }
 
 /**
  * Returns the locations where the item's stock was reduced other than by orders. Compares the restore point (`moment`)
- * with the later state (`source`).
+ * with the later state (`end`).
  */
 function locationsWithReducedStock(
   moment: ReplayedMarket,
-  source: ReplayedMarket,
+  end: ReplayedMarket,
   id: ItemId,
 ): readonly string[] {
   const item = moment.market.items[id - 1];
   return (item === undefined ? [] : stockByLocation(item))
-    .filter(({ location, supplied }) => stockAt(itemWithId(source.market, id), location).supplied < supplied)
+    .filter(({ location, supplied }) => stockAt(itemWithId(end.market, id), location).supplied < supplied)
     .map(({ location }) => location);
 }
 

@@ -1,4 +1,7 @@
-/** Keeps a payment shared when a restore drops one of the orders that name it. Otherwise it would be paid out. */
+/**
+ * Refunds of a payment that several purchases name are not paid out automatically. If a restore drops one of these
+ * purchases, this module marks the remaining ones, so that their payment still counts as shared.
+ */
 
 import { ByteReader } from "../../lib/bytes.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";

@@ -1,4 +1,4 @@
-/** Finds where a restored state and another history have parted. After that, both use the same positions for other changes. */
+/** Finds the fork of the restored state and another history. After it, equal positions may mean different changes. */
 import { type Position, position } from "../../lib/units.ts";
 import { readEntriesAfter } from "../../storage/archive/reading/later-entries.ts";
 import { lastSharedPosition, readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
@@ -68,7 +68,8 @@ export async function forkWarnings(
   ].filter((warning) => warning !== false);
 }
 
-async function summarizeAfter(
+/** The kinds of change that a history has after a position, and the numbers of the orders that it placed. */
+export async function summarizeAfter(
   side: ReplayedMarket,
   after: Position,
 ): Promise<{ readonly kinds: ReadonlySet<string>; readonly orders: ReadonlySet<number> }> {

@@ -1,6 +1,6 @@
 /**
- * Reads what a restore must keep from the history that it otherwise drops: the source market's history after the
- * restore point, and the histories of related markets.
+ * Reads what a restore carries over from one history that it gives up. `moment` is the state at the restore point, `end`
+ * is the given-up history's newest state, and `shared` is the position of their fork.
  */
 
 import { isoTime } from "../../lib/iso-time.ts";
@@ -11,7 +11,6 @@ import { isLostPosition, type PositionRanges, type Restoration } from "../../pro
 import {
   lastSharedPosition,
   type NewestState,
-  readChangesAfter,
   type ScratchOptions,
   withNewestState,
 } from "../../storage/archive/reading/newest-state.ts";
@@ -20,7 +19,7 @@ import type { RelatedHistory } from "../../storage/archive/reading/related-histo
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
 import { type DroppedPayment, findDroppedPayments } from "./dropped-payments.ts";
-import { findFork, forkWarnings, timeOfChange } from "./fork.ts";
+import { findFork, forkWarnings, summarizeAfter, timeOfChange } from "./fork.ts";
 import {
   findLaterChanges,
   findRequestsBeyondDamage,
@@ -61,11 +60,11 @@ export interface GivenUpHistory extends DroppedShipping {
    * The original log positions of the changes that the operator chose not to carry over. They are left out even if an
    * earlier restore has already carried them over.
    */
-  readonly dismissed?: readonly number[];
-  /** Whether this history made the change with this origin after a fork. The restored state may have another one there. */
+  readonly leftOut?: readonly number[];
+  /** Whether this history made the change at this position after the fork. The restored state may have another one there. */
   isAfterFork?(origin: number): boolean;
   /** The ranges of log positions that the restore has examined in this market's history. */
-  readonly branches: PositionRanges;
+  readonly ranges: PositionRanges;
   /**
    * The client requests found after a damaged part of the archive, whose outcomes are unknown. Present only if the
    * history could not be replayed to its end.
@@ -83,18 +82,19 @@ export interface ServedHistory extends ArchivedHistory {
   readonly continuesSource?: boolean;
 }
 
+/** Reads what is carried over from every history, even from one that may be a test copy's. */
 async function readGivenUpHistory(
   history: ArchivedHistory,
   moment: ReplayedMarket,
   end: NewestState,
-  shared = moment.market.position,
+  shared: Position,
 ): Promise<Omit<GivenUpHistory, "commands">> {
   return {
     used: await findUsedNumbers(history, end),
     changes: await findLaterChanges(moment, end, shared),
     payments: await findDroppedPayments(end, shared),
     ...(await findDroppedParcels(moment, end, shared)),
-    branches: accountedForPositionRanges(history.restorations, end.market.position),
+    ranges: accountedForPositionRanges(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
       beyondDamage: await findRequestsBeyondDamage(moment, history, end),
     }),
@@ -102,41 +102,38 @@ async function readGivenUpHistory(
 }
 
 /**
- * Reads the later changes and shipments that a restore must keep from a related market. Markets are related if restores
- * derived them from the same original. If the market cannot be read, this warns and returns `undefined`, so that the
- * restore can continue.
+ * Reads a related history that may be a test copy's, so its erasures and access settings are left out. If it cannot be
+ * read, this warns and returns `undefined`, so that the restore can continue.
  */
 export function readRelatedHistory(
   reading: HistoryReadOptions,
   moment: ReplayedMarket,
-  relative: RelatedHistory,
+  related: RelatedHistory,
 ): Promise<GivenUpHistory | undefined> {
-  const { id, location, sharedThrough, dismissedUntilMs } = relative;
-  // The related market may descend from another timeline, which has other changes at the same positions.
+  const { id, location, sharedThrough, givenUpUntilMs } = related;
+  // The related market may descend from a copy of the source, which has other changes at the same positions.
   const isRestored = async (at: number, atMs: number): Promise<boolean> =>
     at <= sharedThrough && (await timeOfChange(moment, at)) === atMs;
-  return withNewestState(relative, reading, async (end) => {
+  return withNewestState(related, reading, async (end) => {
     const shared = position(await lastSharedPosition(end, isRestored));
-    const read = await readGivenUpHistory(relative, moment, end, shared);
-    const begunAfter = relative.restorations.at(-1)?.resumedAfter ?? 0;
+    const read = await readGivenUpHistory(related, moment, end, shared);
+    const begunAfter = related.restorations.at(-1)?.resumedAfter ?? 0;
     const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
     const own = [...changes, ...read.parcels].filter(({ origin }) => origin > begunAfter);
-    const dismissed = own
-      .filter(({ atMs }) => reading.undo?.has(id) || atMs <= dismissedUntilMs)
+    const leftOut = own
+      .filter(({ atMs }) => reading.undo?.has(id) || atMs <= givenUpUntilMs)
       .map(({ origin }) => origin);
-    let orders = 0;
-    for await (const row of readChangesAfter(end, shared))
-      orders += row.changes.filter(({ kind }) => kind === "order-placed").length;
+    const { orders } = await summarizeAfter(end, shared);
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
     const carried =
-      own.length > dismissed.length
+      own.length > leftOut.length
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
     reading.warn(
-      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
+      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders.size, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
     );
     const payments = read.payments.filter(({ origin }) => origin <= begunAfter || !reading.undo?.has(id));
-    return { ...read, payments, dismissed, commands: await collectIrreversibleCommands(moment, end, shared) };
+    return { ...read, payments, leftOut, commands: await collectIrreversibleCommands(moment, end, shared) };
   }).catch((error: Error) => {
     reading.warn(
       `${location} shares a part of this market's history, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
@@ -145,7 +142,8 @@ export function readRelatedHistory(
   });
 }
 
-export function readHistoryAfterRestorePoint(
+/** Reads a history that served customers, which may be the source's own after the restore point. Lists what is dropped. */
+export function readServedHistory(
   reading: HistoryReadOptions,
   moment: ReplayedMarket,
   source: ServedHistory,

@@ -1,5 +1,5 @@
 /**
- * Finds the changes that a restore must repeat in the restored market, such as shipments. They happened after the
+ * Finds the changes that a restore carries over, such as shipments. They happened after the
  * restore point, but affect orders that the restore keeps.
  *
  * A change is identified by its *origin*: the log position at which it first happened. Every restored market uses its
@@ -31,7 +31,7 @@ export interface LaterChange {
   readonly origin: Position;
   readonly row: ChangeRow<JournalChange>;
   readonly change: CarriedChange;
-  /** The final state of the changed order, in the archived market where this change was found. */
+  /** The final state of the changed order, in the given-up history where this change was found. */
   readonly source: OrderState;
   /** All orders of its purchase in that market. */
   readonly sourcePurchase: readonly OrderState[];
@@ -98,41 +98,33 @@ export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: Or
 }
 
 /**
- * Finds the `source` market's later changes to orders that already existed at the restore point. A restore would
+ * Finds a given-up history's later changes to orders that already existed at the restore point. A restore would
  * otherwise lose them. `moment` is the market at the restore point. The search starts after `shared`, the last position
  * that both markets have in common.
  */
 export async function findLaterChanges(
   moment: ReplayedMarket,
-  source: ReplayedMarket,
+  end: ReplayedMarket,
   shared: Position,
 ): Promise<readonly LaterChange[]> {
   const found: LaterChange[] = [];
-  for await (const row of readChangesAfter(source, shared)) {
+  for await (const row of readChangesAfter(end, shared)) {
     const change = row.changes.find(isCarried);
     if (change === undefined) continue;
     const order = orderNumberOf(change);
     if (!hasOrder(moment.market, order)) continue;
-    const sourcePurchase = await readPurchase(source, order);
+    const sourcePurchase = await readPurchase(end, order);
     const state = sourcePurchase.find((each) => each.order.number === order);
     if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
     const carrier = carryOverHandlerFor(change);
     const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
-    const target =
-      referred === undefined ? undefined : (await readChangeOrigins(source, order)).get(referred);
-    const location = name === undefined ? undefined : findLocation(source.market, name);
-    found.push({
-      origin: originalPosition(row),
-      row,
-      change,
-      source: state,
-      sourcePurchase,
-      target,
-      location,
-    });
+    const target = referred === undefined ? undefined : (await readChangeOrigins(end, order)).get(referred);
+    const location = name === undefined ? undefined : findLocation(end.market, name);
+    const origin = originalPosition(row);
+    found.push({ origin, row, change, source: state, sourcePurchase, target, location });
   }
   const positions = found.map(({ row }) => row.position);
-  const requests = await findKeyedRequests(source.store, positions);
+  const requests = await findKeyedRequests(end.store, positions);
   return found.map((later) => ({ ...later, request: requests.get(later.row.position) }));
 }
 

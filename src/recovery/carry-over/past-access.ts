@@ -1,6 +1,6 @@
 /**
- * The log also has the commands that access control refused, and does not say so. The change feed has every change of
- * keys and access, so the decision can be made again without replaying the log.
+ * Keeps a restore from carrying over an erasure that access control refused. The log has such commands too, without
+ * their outcome. The feed has every change of keys and access, so the decision can be made again without a replay.
  */
 import { schema } from "../../app/schema.ts";
 import { position } from "../../lib/units.ts";

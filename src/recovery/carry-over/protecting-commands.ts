@@ -1,8 +1,7 @@
 /**
- * A restore drops the history after its restore point, but must repeat the commands that protect the market or its
- * customers, such as erasures. This module collects and applies them. Each feature declares its own in
- * `Feature.rewind`. They are applied together with the commands that skip used order numbers and item ids
- * (used-numbers.ts).
+ * Carries over what protects the market or its customers: erasures, revocations, access settings and refused payments.
+ * Each feature declares these commands in `Feature.rewind`. This module collects them from a given-up history, and
+ * applies them, like all other commands of a restore, with the restore as their actor.
  */
 
 import { type Command, readChangeRow, requiredRules, schema } from "../../app/schema.ts";
@@ -109,11 +108,11 @@ export const itemsHiddenLater = (moment: Market, newest: Market): readonly strin
  */
 export async function collectIrreversibleCommands(
   moment: ReplayedMarket,
-  relative: ReplayedMarket,
+  related: ReplayedMarket,
   after: Position,
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
-  for await (const { changes } of readChangesAfter(relative, after))
+  for await (const { changes } of readChangesAfter(related, after))
     commands.push(...(await commandsForIrreversibleChanges(moment, changes.map(anonymizeChange))));
   return commands;
 }
@@ -146,16 +145,10 @@ async function commandsForIrreversibleChanges(
 const decodeChanges = (rows: Uint8Array): readonly AnyChange[] =>
   [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
 
-/** Upgrades the restored market to this version of the rules, unless it already has this version or a later one. */
-async function adoptRules(restored: ReplayedMarket, version: number): Promise<void> {
-  if (version > restored.market.rules.version)
-    await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
-}
-
 interface ApplyRestoreCommandOptions {
   /** The command's time. The default is the time of the restore point, so that no scheduled sale begins or ends. */
   readonly at?: number;
-  /** The rules version to which the market is upgraded before the command runs. */
+  /** The rules version to which the market is upgraded before the command runs, unless it has a later one. */
   readonly rules?: number;
   /** The hash of the original request's body, to be stored with the reply (see `appendEntry`). */
   readonly body?: Hash128 | undefined;
@@ -169,7 +162,9 @@ export async function applyRestoreCommand<Given extends AnyCommand>(
   command: Given,
   { at = restored.atMs, rules = correctionsSince, body }: ApplyRestoreCommandOptions = {},
 ): Promise<boolean> {
-  await adoptRules(restored, Math.max(rules, requiredRules(command)));
+  const version = Math.max(rules, requiredRules(command));
+  if (version > restored.market.rules.version)
+    await appendEntry(restored, { at: restored.atMs, commands: [{ kind: "adopt-rules", version }] });
   const signed: AnyCommand = { ...command, by: { ...command.by, ...restoreActor } };
   const [reply] = await appendEntry(restored, { at, commands: [signed as Command] }, body);
   return reply?.kind !== "refused";

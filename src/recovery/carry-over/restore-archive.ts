@@ -1,4 +1,4 @@
-/** Restores an archive to its end, or to a point in time. */
+/** Replays an archived history to the restore point, and then carries over from the histories that are given up. */
 
 import { endImport, mayMakeOffers } from "../../app/reserved-stock.ts";
 import { restoreMarket } from "../../app/schema.ts";
@@ -27,17 +27,17 @@ import {
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
 import { newRestoration, restoredAtMs, restoredState } from "../../storage/backup/restored-state.ts";
 import type { Store } from "../../storage/store/port.ts";
+import { refuseShippedRequests } from "./carried-requests.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { keepPaymentsShared } from "./dropped-payments.ts";
 import {
   type GivenUpHistory,
   type HistoryReadOptions,
-  readHistoryAfterRestorePoint,
   readRelatedHistory,
+  readServedHistory,
   type ServedHistory,
 } from "./given-up-history.ts";
 import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./protecting-commands.ts";
-import { refuseShippedRequests } from "./shipped-requests.ts";
 import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
 import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
@@ -47,7 +47,7 @@ export interface ArchiveRestoreOptions extends HistoryReadOptions {
   readonly archive: ArchivedMarket;
   /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
-  readonly relatives?: readonly RelatedHistory[];
+  readonly related?: readonly RelatedHistory[];
   readonly served?: ServedHistory | undefined;
   /** Whether `archive` was made only for this restore, so that its end says nothing about the market's archive. */
   readonly isTemporary?: boolean | undefined;
@@ -140,11 +140,11 @@ export async function fillFromArchive(
   await (await store.beginCopy()).install(moment.last.index, moment.last.term, state);
   const restored = { ...moment, market: restoreMarket(state) };
   // End any unfinished item import first. It locks the stock, and its new items must get their ids before the next step
-  // skips the ids that the lost history had used.
+  // skips the ids that the given-up histories had used.
   if (histories.length > 0) await applyRestoreCommands(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
   const corrections = await carryOverHistories(restored, due, restore.undo ?? new Set());
-  const carriedThrough = maxPerKey(histories.map(({ branches }) => branches));
+  const carriedThrough = maxPerKey(histories.map(({ ranges }) => ranges));
   return {
     state: marketState(restored.market),
     base: restored.last,
@@ -156,7 +156,7 @@ export async function fillFromArchive(
   };
 }
 
-/** Removes what the market has at `position`, what an earlier restore has handled, and what the operator has dismissed. */
+/** Removes what the market has at `position`, what an earlier restore has handled, and what the operator has left out. */
 function withoutKnownChanges(
   histories: readonly GivenUpHistory[],
   restorations: readonly Restoration[],
@@ -164,10 +164,10 @@ function withoutKnownChanges(
 ): readonly GivenUpHistory[] {
   const known = accountedForPositionRanges(restorations, position);
   const carried = maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough));
-  const dismissed = new Set(histories.flatMap((history) => history.dismissed ?? []));
+  const leftOut = new Set(histories.flatMap((history) => history.leftOut ?? []));
   return histories.map(({ changes, parcels, payments, ...history }) => {
     const isDue = ({ origin }: { readonly origin: number }): boolean =>
-      !rangesContain(history.isAfterFork?.(origin) ? carried : known, origin) && !dismissed.has(origin);
+      !rangesContain(history.isAfterFork?.(origin) ? carried : known, origin) && !leftOut.has(origin);
     return {
       ...history,
       changes: changes.filter(isDue),
@@ -178,7 +178,7 @@ function withoutKnownChanges(
 }
 
 /**
- * Carries over shipments, refunds and other order changes from the dropped histories to the restored market. Skips
+ * Carries over shipments, refunds and other order changes from the given-up histories to the restored market. Skips
  * whatever the operator listed in `undo`.
  */
 async function carryOverHistories(
@@ -226,7 +226,7 @@ async function readGivenUpHistories(
   copy: IntactCopy,
   moment: ReplayedMarket,
 ) {
-  const { archive, untilMs, relatives = [], served, isTemporary } = restore;
+  const { archive, untilMs, related = [], served, isTemporary } = restore;
   const { cluster, restorations } = copy.backup.origin;
   const accepted = {
     ...restore.accepted,
@@ -238,18 +238,18 @@ async function readGivenUpHistories(
     // The files of dropped orders describe one history.
     const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
     const rest = { ...archive, restorations, continuesSource: true };
-    read.push(await readHistoryAfterRestorePoint(served ? unlisted : restore, moment, rest));
+    read.push(await readServedHistory(served ? unlisted : restore, moment, rest));
   }
-  if (served) read.push(await readHistoryAfterRestorePoint(restore, moment, served));
+  if (served) read.push(await readServedHistory(restore, moment, served));
   const isWhole = (history?: GivenUpHistory): boolean =>
     history !== undefined && history.beyondDamage === undefined;
-  for (const relative of relatives.filter(({ id }) => id !== served?.id)) {
-    const history = await readRelatedHistory(restore, moment, relative);
+  for (const other of related.filter(({ id }) => id !== served?.id)) {
+    const history = await readRelatedHistory(restore, moment, other);
     read.push(history);
     // A related market was created by an earlier restore. If that happened after the restore point, the operator has
     // implicitly chosen to drop all its sales, so record their loss as accepted.
-    if (isWhole(history) && relative.restorations.some((each) => restoredAtMs(each) > untilMs))
-      accepted[relative.id] = lastArchivedIndex(relative.inventory);
+    if (isWhole(history) && other.restorations.some((each) => restoredAtMs(each) > untilMs))
+      accepted[other.id] = lastArchivedIndex(other.inventory);
   }
   return {
     histories: read.filter((history) => history !== undefined),

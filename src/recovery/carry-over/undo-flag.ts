@@ -1,7 +1,4 @@
-/**
- * Parses `restore --undo`. By default, a point-in-time restore re-applies later shipments, refunds, returns and
- * cancellations to the restored orders. This flag names those to leave out.
- */
+/** Parses `--undo`, which names the changes and the histories from which a restore must not carry over. */
 import { changeGroups } from "../../app/carried-changes.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 

@@ -2,7 +2,7 @@
  * Writes off the units of parcels that were shipped for orders that a restore drops, so that nobody can buy those units
  * again.
  *
- * If a hold became such an order, that hold is always ended. The units are then taken from these sources, in this
+ * If a hold became such an order, that hold is always ended. The units are then taken from these places, in this
  * order:
  * 1. the free stock at the parcel's locations;
  * 2. holds at those locations that their buyers later abandoned;
@@ -10,7 +10,7 @@
  * 4. orders whose cancellation or return the operator wanted to undo;
  * 5. any other hold, the newest first.
  *
- * If source 3, 4 or 5 is needed, the operator is warned. The shortage may be due to stock that was added after the
+ * If place 3, 4 or 5 is needed, the operator is warned. The shortage may be due to stock that was added after the
  * restore point. The restore does not add that stock again, because adding it may be the very mistake that the operator
  * wants to undo.
  */

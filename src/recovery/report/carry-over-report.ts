@@ -1,7 +1,4 @@
-/**
- * After a point-in-time restore, reports which later shipments, refunds, returns and cancellations were carried over
- * (applied again to the restored orders), and which were not.
- */
+/** Reports which shipments, refunds, returns and cancellations a restore has carried over, and which it has not. */
 import { isoTime } from "../../lib/iso-time.ts";
 import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import type { UncarriedChange } from "../carry-over/later-changes.ts";

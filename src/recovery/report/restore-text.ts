@@ -1,4 +1,4 @@
-/** Formats the summaries and warnings that `restore` prints about a backup or an archive. */
+/** Reports the result of a restore: what the restored state has, what was lost, and what that means for clients. */
 
 import { accessTable, apiKeysTable, defaultAccess } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";

@@ -1,7 +1,6 @@
 /**
- * Finds the *related* markets in an archive: those that descend from the same original as the market to be restored.
- * One example is the result of an earlier restore. Related markets share their secret and their clients, so a client
- * may hold order numbers from any of them.
+ * Finds the histories in an archive that are related to a restore's source, such as the result of an earlier restore.
+ * Related histories share their secret and their clients, so a client may hold order numbers from any of them.
  */
 import { dirname, resolve } from "node:path";
 import type { Restoration } from "../../../protocol/restoration.ts";
@@ -21,10 +20,10 @@ export interface RelatedHistory extends ArchivedMarket {
   readonly location: string;
   readonly restorations: readonly Restoration[];
   /**
-   * Changes that this related market made up to this Unix time must not be re-applied. The operator has accepted losing
-   * them, and may have re-entered them by hand.
+   * Changes that this related market made up to this Unix time are not carried over. The operator has given them
+   * up, and may have re-entered them by hand.
    */
-  readonly dismissedUntilMs: number;
+  readonly givenUpUntilMs: number;
   /** This market and the market being restored have the same history at most up to this position. */
   readonly sharedThrough: number;
 }
@@ -58,20 +57,20 @@ export async function findRelatedHistories(
   const folders = await listWholeFolders(openArchive(parent, process.env, restoreRetries), parent).catch(
     unreadable(parent),
   );
-  const relatives: RelatedHistory[] = [];
+  const related: RelatedHistory[] = [];
   // The histories of one folder use the same positions for different changes, so none are carried over from them.
   for (const whole of folders.filter(({ id }) => id !== own.cluster))
     for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
-      const related = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
+      const opened = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
         unreadable(folder.location),
       );
-      if (folder.id === whole.id) relatives.push(...related);
-      else if (related.length > 0)
+      if (folder.id === whole.id) related.push(...opened);
+      else if (opened.length > 0)
         warn(
           `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers, and lack its shipments and refunds. If it served your customers, compare its orders.`,
         );
     }
-  return relatives;
+  return related;
 }
 
 async function openIfRelated(
@@ -94,12 +93,10 @@ async function openIfRelated(
     ends.every(({ atMs }) => atMs < sinceMs) ||
     own.restorations.some(({ accepted }) => (accepted?.[folder.id] ?? 0) >= lastArchivedIndex(inventory));
   if (wasRead) return [];
-  const dismissedUntilMs = ends
+  const givenUpUntilMs = ends
     .filter(({ index }) => index <= acceptedIndex)
     .reduce((latest, { atMs }) => Math.max(latest, atMs), sinceMs);
-  return [
-    { ...folder, inventory, restorations: other.restorations, dismissedUntilMs, sharedThrough: shared },
-  ];
+  return [{ ...folder, inventory, restorations: other.restorations, givenUpUntilMs, sharedThrough: shared }];
 }
 
 type Ancestry = Pick<MarketOrigin, "cluster" | "market" | "secret" | "restorations">;
