@@ -72,6 +72,7 @@ const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
     "src/api/http/a.ts → src/features/holds/a.ts",
   ],
   "only the refund allocator uses inferred debts": ["src/market/money/a.ts → src/market/money/legacy/a.ts"],
+  "recovery is used only through its entrances": ["src/cli/a.ts → src/recovery/plan/a.ts"],
   "servers do not use the client": ["src/market/a.ts → src/client/a.ts"],
   "processes do not import each other": ["src/processes/frontend/a.ts → src/processes/replica/a.ts"],
   "production code uses no test double": ["src/cli/a.ts → src/storage/doubles/a.ts"],

@@ -109,6 +109,10 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^(?!src\/market\/money\/(refund-allocator\.ts$|legacy\/))/,
     /^(?!src\/market\/money\/legacy\/)/,
   ],
+  "recovery is used only through its entrances": [
+    /^(?!src\/recovery\/)/,
+    /^(?!src\/recovery\/(?!entrances\/))/,
+  ],
   "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!(lab|published)\/)/],

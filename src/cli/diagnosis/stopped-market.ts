@@ -13,11 +13,8 @@ import {
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { recoverAdvice, upCommand } from "../../protocol/recovery-advice.ts";
-import { planRecovery } from "../../recovery/plan/plan.ts";
-import { explainReason } from "../../recovery/report/plan-text.ts";
-import { lostDatabaseAdvice } from "../../recovery/survey/database-losses.ts";
-import { surveySources } from "../../recovery/survey/survey-sources.ts";
+import { upCommand } from "../../protocol/recovery-advice.ts";
+import { explainStart, lostDatabaseAdvice } from "../../recovery/entrances/decide-start.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { damageFoundEarlier } from "../../storage/sqlite/file/damage.ts";
@@ -82,17 +79,8 @@ async function planAdvice(data: string, settings: Settings): Promise<string | un
     if (cluster === undefined || !(flags || lastStart)) return undefined;
     const { name } = cluster.file.market;
     const start = { ignored: [], ...(flags && startContextOf(flags)), ...lastStart, data, name };
-    const survey = await surveySources(start, { by: "status", cluster, say: () => {} });
-    const { step, reason } = planRecovery(survey.facts);
-    if (reason && (step === "refuse" || reason === "no-majority" || (flags && reason === "log-lost")))
-      return [...explainReason(survey, reason), recoverAdvice].join("\n");
-    const restore = survey.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isNewerRestore);
     const up = upCommand({ data, archive: lastStart?.location, isStandalone: wasStandalone(data) });
-    return (
-      restore &&
-      `${restore.location} has a newer restore of this market. If that replaces it, name the restored directory with --data, BAZAAR_DATA or bazaar.json.\n` +
-        `To go on with this directory instead, stop the restored market, and run \`${up}\`, with its other flags as before.`
-    );
+    return await explainStart(start, cluster, up);
   } catch (error) {
     // The plan needs readable files, and settings that this user may lack: an engine's address, or a bucket's credentials.
     if (error instanceof CommandFailure || error instanceof OperatingFailure) return undefined;

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { parseUntilFlag } from "../../lib/command-line/time-flag.ts";
-import type { StartContext } from "../../recovery/survey/start-context.ts";
+import type { StartContext } from "../../recovery/entrances/decide-start.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { archiveConfigFromFlags } from "./archive-flags.ts";
 

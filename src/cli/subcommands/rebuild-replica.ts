@@ -3,8 +3,7 @@
  * supervisor runs it, and installs the result (processes/supervisor/hosts/state-recovery.ts).
  */
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { rebuildDatabases } from "../../recovery/carry-out/rebuild-database.ts";
-import { RestoreProgressReporter } from "../../recovery/sources/restore-progress.ts";
+import { rebuildReplica } from "../../recovery/entrances/restore.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 
 export async function run({ replica, archive, data }: FlagsOf<"rebuild-replica">): Promise<ExitCode> {
@@ -14,9 +13,8 @@ export async function run({ replica, archive, data }: FlagsOf<"rebuild-replica">
   // Use SIGKILL, because `process.exit` would wait for a thread that hangs in a file system call.
   process.stdin.resume().once("end", () => process.kill(process.pid, "SIGKILL"));
   const say = (line: string): boolean => process.stdout.write(`${line}\n`);
-  const output = { say, print: say, progress: new RestoreProgressReporter(say) };
   try {
-    await rebuildDatabases(archive, { data, engineUrl, runningReplica: replica }, output);
+    await rebuildReplica(archive, { data, engineUrl, runningReplica: replica }, say);
     return exitCodes.ok;
   } catch (error) {
     // Leave out the error's advice, which is about a stopped market.

@@ -15,9 +15,12 @@ import { requiresToken } from "../../processes/supervisor/data-directory/access-
 import type { FileWriters } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { HostSetup } from "../../processes/supervisor/hosts/host-setup.ts";
 import { type RunningSystem, type SystemOptions, startSystem } from "../../processes/supervisor/system.ts";
-import { askArchiveAsWitness, decideStart } from "../../recovery/entrances/decide-start.ts";
-import { lostDatabaseAdvice } from "../../recovery/survey/database-losses.ts";
-import { deploymentOf } from "../../recovery/survey/start-context.ts";
+import {
+  askArchiveAsWitness,
+  decideStart,
+  deploymentOf,
+  lostDatabaseAdvice,
+} from "../../recovery/entrances/decide-start.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import {
   forcedStopExitCode,

@@ -3,7 +3,21 @@
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { storedTokenHash } from "../supervisor/data-directory/access-token.ts";
-import { readClusterFile, readSecret } from "../supervisor/data-directory/data-directory.ts";
+import {
+  type OpenedCluster,
+  readClusterFile,
+  readSecret,
+} from "../supervisor/data-directory/data-directory.ts";
+
+export const originOf = ({ file, secret }: OpenedCluster, tokenHash?: string): MarketOrigin => ({
+  begun: new Date().toISOString(),
+  market: file.market.name,
+  cluster: file.cluster,
+  replicas: file.orders,
+  secret,
+  restorations: file.restorations ?? [],
+  ...(tokenHash !== undefined && { tokenHash }),
+});
 
 /** Reads the market's identity for a backup. Throws `CommandFailure` if the data directory cannot be backed up. */
 export function readMarketOrigin(directory: string): MarketOrigin {
@@ -15,21 +29,10 @@ export function readMarketOrigin(directory: string): MarketOrigin {
       `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
     );
   }
-  const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
-  if (engine === "course") {
+  if (parsed.file.engine === "course") {
     throw usageFailure(
       "A market with a published protocol (--protocol) cannot be backed up. Its logs are text files that you can copy.",
     );
   }
-  const begun = new Date().toISOString();
-  const tokenHash = storedTokenHash(directory);
-  return {
-    begun,
-    market: market.name,
-    cluster,
-    replicas,
-    secret,
-    restorations,
-    ...(tokenHash !== undefined && { tokenHash }),
-  };
+  return originOf({ file: parsed.file, secret }, storedTokenHash(directory));
 }

@@ -1,5 +1,4 @@
-/** `up --auto-restore`: restores a lost market from its archive. It refuses if the restore needs an operator's decision. */
-
+/** Carries out `up --auto-restore` on an empty disk. Nobody chooses, so one archived history must clearly follow all others. */
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
@@ -23,7 +22,7 @@ import {
   raiseWarning,
   readUnacknowledgedWarnings,
 } from "../../storage/archive/shipping/local-notes.ts";
-import { RestoreProgressReporter } from "../sources/restore-progress.ts";
+import { withProgress } from "../sources/restore-progress.ts";
 import type { StartContext } from "../survey/start-context.ts";
 import { requireArchivedMarketStopped } from "./require-stopped.ts";
 import { type RestoreTarget, restoreInto } from "./restore-market.ts";
@@ -43,16 +42,13 @@ export async function autoRestore(
   const notes = openArchiveNotes(data);
   // Retry an interrupted restore only if it was automatic. An operator's restore may have used another source or point
   // in time.
-  const wasAutomatic = [...(await readUnacknowledgedWarnings(notes)).keys()].some((key) =>
-    key.includes(warningName),
-  );
+  const warnings = await readUnacknowledgedWarnings(notes);
+  const wasAutomatic = [...warnings.keys()].some((key) => key.includes(warningName));
   if (!wasAutomatic) refuseInterruptedRestore(data);
-  const progress = new RestoreProgressReporter(say);
-  try {
+  await withProgress(say, async (output) => {
     const { markets, ignoredIds } = await listArchivedMarkets(start);
     const { location, lastMs = 0 } = await chooseMarketToRestore(start, markets);
     say(`${data} has no market: restoring ${location}`);
-    const output = { say, print: (text: string) => say(text.trimEnd()), progress };
     await requireArchivedMarketStopped(location, output);
     const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
     if (!wasAutomatic) await deleteArchiveNotes(data);
@@ -62,7 +58,7 @@ export async function autoRestore(
       advice: "Compare the orders with your payments, and resume keys, sales and webhooks (docs/backups.md).",
     });
     await restoreInto({ ...target, directory: data }, source, output);
-  } catch (error) {
+  }).catch((error: unknown) => {
     if (!(error instanceof ArchiveFailure)) throw error;
     throw new CommandFailure(
       exitCodes.failure,
@@ -71,16 +67,14 @@ export async function autoRestore(
         "No market was created. Try again once the archive is readable. If this is the market's first start, leave --auto-restore out.",
       ],
     );
-  } finally {
-    progress.close();
-  }
+  });
 }
 
 interface ArchivedMarkets {
   /** The archived markets that have the requested name, except those excluded by `--ignore-archived`. */
   readonly markets: readonly MarketSummary[];
   /**
-   * The ids of the markets that `--ignore-archived` excludes entirely. The restore must not re-apply their shipments
+   * The ids of the markets that `--ignore-archived` excludes entirely. The restore must not carry over their shipments
    * and refunds either.
    */
   readonly ignoredIds: readonly string[];
@@ -89,13 +83,11 @@ interface ArchivedMarkets {
 async function listArchivedMarkets({ location, name, ignored }: ArchivedStart): Promise<ArchivedMarkets> {
   const markets: MarketSummary[] = [];
   const ignoredIds: string[] = [];
-  for (const folder of await listMarketFolders(
-    openArchive(location, process.env, restoreRetries),
-    location,
-  )) {
+  const storage = openArchive(location, process.env, restoreRetries);
+  for (const folder of await listMarketFolders(storage, location)) {
     if (await isIgnored(folder, ignored)) {
-      // The restore does not re-apply the later changes of the markets in `ignoredIds`. A market stored at the
-      // archive's root is not listed: it has no folder named after its id, and its changes are never re-applied anyway.
+      // The restore does not carry over the later changes of the markets in `ignoredIds`. A market stored at the
+      // archive's root is not listed: it has no folder named after its id, and its changes are never carried over anyway.
       if (folder.location !== location) ignoredIds.push(folder.id);
       continue;
     }
@@ -112,10 +104,9 @@ async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string
 }
 
 async function chooseMarketToRestore(
-  start: ArchivedStart,
+  { data, location, name }: ArchivedStart,
   markets: readonly MarketSummary[],
 ): Promise<MarketSummary> {
-  const { data, location, name } = start;
   if (markets.length === 0) {
     throw usageFailure(
       `Neither ${data} nor the archive ${location} has the market ${JSON.stringify(name)}, and --auto-restore never creates one.`,

@@ -93,7 +93,7 @@ export async function carryOut(
   return directory;
 }
 
-/** Every choice replaces a broken pointer. The market to which it led may have been moved, and may still sell. */
+/** If the `successor` file leads nowhere, every choice replaces it. But its market may only have been moved, and still sell. */
 async function requireMovedMarketStopped(
   { start: { data }, facts }: Survey,
   say: Say,
@@ -112,7 +112,7 @@ async function requireMovedMarketStopped(
     );
 }
 
-/** `restore`, and the `recover` of earlier versions, leave no pointer to their market, so the caller's lock misses it. */
+/** Refuses if a restored market runs below `given`. The caller's lock misses one without a pointer, as `restore` makes it. */
 async function requireDiskUnused(given: string, { start: { data }, cluster }: Survey): Promise<void> {
   const running = listRestoredDirectories(given).find((each) => each !== data && isDirectoryLocked(each));
   if (running !== undefined)

@@ -1,7 +1,8 @@
-/** Presents the disk or the log as a backup or a temporary archive, so that a restore reads it like any other history. */
+/** A restore reads only backups and archives. So if its source is the disk or the log, this writes a temporary one. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
+import { originOf } from "../../processes/inspection/market-origin.ts";
 import { type ReplicaFiles, replicaFilesOf } from "../../processes/inspection/replica-files.ts";
 import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
@@ -14,7 +15,7 @@ import { openFileOutput } from "../../storage/backup/output.ts";
 import { withLocalReplicas } from "../survey/local-replicas.ts";
 import { buildLogState } from "../survey/log-state.ts";
 import { loadEngineAccess } from "../survey/start-context.ts";
-import { originOf, type Survey } from "../survey/survey.ts";
+import type { Survey } from "../survey/survey.ts";
 
 export interface LocalSource extends ReplicaFiles {
   readonly origin: MarketOrigin;
@@ -42,8 +43,7 @@ export async function openLocalSource(
       : await withLocalReplicas(survey, true, (local) =>
           buildLogState(survey, local, join(scratch, "state"), say),
         );
-  const origin = { ...originOf(present(cluster, "a market")), ...(tokenHash && { tokenHash }) };
-  return { ...files, origin, scratch };
+  return { ...files, origin: originOf(present(cluster, "a market"), tokenHash || undefined), scratch };
 }
 
 /** Returns the backup's path. */

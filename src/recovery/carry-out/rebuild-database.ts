@@ -1,6 +1,6 @@
 /**
- * `restore --keep-log`: replaces the databases of a stopped market by an earlier state. The replicas apply the rest of their
- * logs at the next start, so the market keeps its identity and its orders.
+ * Carries out a rebuild, as for `restore --keep-log`: replaces a market's databases by an earlier state. The replicas apply the
+ * rest of their logs at the next start. Unlike a restore, this makes no fork: the market keeps its id and its orders.
  *
  * No log is written. A crash leaves each replica with its old database, none, or the new one, and the command can be repeated.
  */
@@ -25,13 +25,13 @@ import { decodeLogEntry } from "../../storage/store/entry-input.ts";
 import { type KeptLogFacts, type KeptLogPlan, planKeptLog } from "../plan/plan.ts";
 import { type EarlierState, incompatibleSourceFailure, loadEarlierState } from "../sources/earlier-state.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
+import { loadEngineAccess } from "../survey/start-context.ts";
 
 const emptyState: EarlierState = { index: 0, term: 0, time: 0 };
 
-const scratchDirectoryOf = ({ directory }: ReplicaLog): string => rebuildDirectoryOf(directory);
 const removeScratch = ({ directory }: ReplicaLog): void => removeRebuiltStore(directory);
 
-interface RebuildTarget {
+export interface RebuildTarget {
   readonly data: string;
   readonly engineUrl?: string | undefined;
   /** If set, only this replica's database is built. The caller must install or remove it (rebuilt-store.ts). */
@@ -72,22 +72,13 @@ export async function rebuildDatabases(
       ],
     );
   const neededThrough = Math.max(...logs.map(({ base }) => base.index));
-  const market = {
-    data,
-    origin,
-    readLog: first.read,
-    neededThrough,
-    hasUniqueTerms: engineUrl !== undefined,
-  };
+  const market = { data, origin, readLog: first.read, neededThrough, hasUniqueTerms: Boolean(engineUrl) };
+  const scratch = rebuildDirectoryOf(first.directory);
   try {
     const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);
-      return withNewStore(
-        scratchDirectoryOf(first),
-        first.identity,
-        createFullDiskNotifier(data),
-        async (store) =>
-          uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
+      return withNewStore(scratch, first.identity, createFullDiskNotifier(data), async (store) =>
+        uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
     const replay = await planReplay(state, first, facts);
@@ -100,11 +91,7 @@ export async function rebuildDatabases(
       // Skip a replica whose log cannot be replayed onto the restored state. Once the market starts, that replica
       // copies a peer's state if it needs to.
       if (log === first || (await planReplay(state, log)) !== "keep") continue;
-      await duplicateStoreForReplica(
-        scratchDirectoryOf(first),
-        scratchDirectoryOf(log),
-        log.identity.replica,
-      );
+      await duplicateStoreForReplica(scratch, rebuildDirectoryOf(log.directory), log.identity.replica);
       output.print(installDatabase(log, state));
     }
     output.print(installDatabase(first, state));
@@ -114,8 +101,7 @@ export async function rebuildDatabases(
 }
 
 async function requireEngineHasMarketLog(url: string, cluster: string): Promise<void> {
-  const { withEngine } = await import("../../processes/supervisor/hosts/shared-market.ts");
-  const record = await withEngine(url, (engine) => engine.read());
+  const record = await (await loadEngineAccess()).readLogRecord(url);
   if (record === undefined || isOtherMarketsLog(record, cluster))
     throw usageFailure(
       "The etcd or PostgreSQL at the --log address does not have the log of this market.",
@@ -154,7 +140,7 @@ function describeMismatch(plan: KeptLogPlan, { index }: EarlierState, { base, la
 
 /**
  * Whether the restored state and the replica's log belong to the same history. Compares timestamps as well as terms,
- * because a diverged copy of a data directory reuses the same indexes and terms.
+ * because a forked copy of a data directory reuses the same indexes and terms.
  */
 async function sharesHistoryWithLog(
   { index, term, time }: EarlierState,

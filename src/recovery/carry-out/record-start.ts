@@ -1,4 +1,4 @@
-/** Records what a permitted start has found in the archive, for the replicas' warnings and for later starts. */
+/** Carries out an ordinary start: stores what the survey found and what was given up, for warnings and later starts. */
 import { isDeepStrictEqual } from "node:util";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
@@ -19,7 +19,7 @@ export async function recordStart(
       );
   if (cluster === undefined) await deleteArchiveNotes(start.data);
   else {
-    // A flag without an index gives up later sales only for as long as it is given.
+    // An `--ignore-archived` without an index gives up later sales only for as long as it is given.
     const accepts = [
       ...start.ignored.filter((each) => /^\w+@\d+$/.test(each)),
       ...findings.flatMap(({ id, accepted }) =>

@@ -1,6 +1,5 @@
-/** `restore --replaces`: seals the log of a market on etcd or PostgreSQL, in favor of a restored market. */
+/** Carries out `restore --replaces`: seals the given-up history's log on etcd or PostgreSQL, so that no host sells there again. */
 
-import { type Command, schema } from "../../app/schema.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
 import {
@@ -10,16 +9,11 @@ import {
 } from "../../processes/supervisor/hosts/shared-market.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
+import { isRequest } from "../../storage/archive/reading/irreversible.ts";
 import { decodeLogEntry } from "../../storage/store/entry-input.ts";
 import { planReplacement, type ReplacementFacts } from "../plan/plan.ts";
 import type { RestoreTarget } from "./restore-market.ts";
 import type { RestoreSource } from "./restore-source.ts";
-
-/** The commands that front-ends submit without a request. */
-const routineKinds: readonly string[] = ["start-access", "report-webhooks", "open-session", "acknowledge"];
-
-const isRequest = (command: Command): boolean =>
-  schema.kindOf(command).from !== "leader" && !routineKinds.includes(command.kind);
 
 async function gatherReplacementFacts(
   url: string,

@@ -1,4 +1,4 @@
-/** Guards a restore against a market that still sells. A silent log proves nothing, because it may be a copy. */
+/** Before a restore, watches the archive for a history that still grows. The log cannot show that, because it may be a copy. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { poll } from "../../lib/waiting.ts";
 import { archiveWriteIntervalSecondsMax } from "../../protocol/recovery-advice.ts";

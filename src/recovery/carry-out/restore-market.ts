@@ -1,5 +1,4 @@
-/** Creates a market from a backup or an archive, for `restore`, `recover` and `up --auto-restore`. */
-
+/** The step that every restore shares: creates a new market's data directory from an opened source. */
 import { restoreMarket } from "../../app/schema.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { marketState } from "../../market/state/market.ts";
@@ -71,16 +70,9 @@ export async function restoreInto(
 
 /** Every restore pauses the webhooks, but `doctor` then advises resuming them, and their receivers are the real shop's. */
 async function removeWebhooks(filled: FilledStoreState, store: Store): Promise<FilledStoreState> {
-  const restored = {
-    market: restoreMarket(filled.state),
-    store,
-    last: filled.base,
-    atMs: filled.state.counters.time,
-  };
-  const removals = rowsIn(filled.state, webhooksTable).map(({ id }) => ({
-    kind: "remove-webhook",
-    webhook: id,
-  }));
+  const { state, base } = filled;
+  const restored = { market: restoreMarket(state), store, last: base, atMs: state.counters.time };
+  const removals = rowsIn(state, webhooksTable).map(({ id }) => ({ kind: "remove-webhook", webhook: id }));
   await applyProtectingCommands(restored, removals);
   return { ...filled, state: marketState(restored.market), base: restored.last };
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { logIndex, replicaId, term } from "../../lib/units.ts";
+import { originOf } from "../../processes/inspection/market-origin.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
 import {
   type OpenedCluster,
@@ -18,7 +19,7 @@ import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopp
 import { backUpFiles } from "../../storage/backup/back-up-files.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
 import { storeAccepted } from "../survey/accepted-losses.ts";
-import { originOf, type Survey } from "../survey/survey.ts";
+import type { Survey } from "../survey/survey.ts";
 import { type RestoreTarget, restoreInto } from "./restore-market.ts";
 import type { RestoreSource } from "./restore-source.ts";
 
@@ -42,7 +43,7 @@ export async function restoreOnEngine(
     const [{ cluster, replicas }, { tokenHash }] = [restored.file, source.origin];
     await target.beforeCompletion?.(restored);
     if (location !== undefined) {
-      // The losing side stays restorable. This may fork the source's folder, so it comes after the source was read.
+      // The given-up history stays restorable. This may fork the source's folder, so it comes after the source was read.
       const tail =
         old && record && (await archiveLogTail(location, old.file.cluster, externalLogReader(url)));
       if (tail) await storeAccepted(start, cluster, [tail]);
@@ -50,17 +51,13 @@ export async function restoreOnEngine(
       await storeAccepted(start, old?.file.cluster, [`${cluster}@${base.index}`]);
       const replica = replicaId(present(replicas?.[0], "a replica").id);
       const files = { directory: join(directory, orderReplicaName(replica)), identity: { cluster, replica } };
-      const origin = { ...originOf(restored), ...(tokenHash !== undefined && { tokenHash }) };
+      const origin = originOf(restored, tokenHash);
       await seedArchive(location, origin, (copy) =>
         backUpFiles(files, origin, copy, new AbortController().signal),
       );
     }
-    const replaced = [record?.cluster, old?.file.cluster, source.origin.cluster];
-    await recordReplaced(
-      url,
-      cluster,
-      replaced.filter((id) => id !== undefined),
-    );
+    const replaced = [record?.cluster, old?.file.cluster, source.origin.cluster].flatMap((id) => id ?? []);
+    await recordReplaced(url, cluster, replaced);
     // With this file, the next start finds the market after a crash that follows the swap. In the data directory itself,
     // it would keep `recover` from running again after a failed swap.
     if (directory !== start.data) writeClusterFile(directory, restored.file);

@@ -1,4 +1,4 @@
-/** Executes the plan for a start of `up`. What only an unusual start needs is loaded on demand. */
+/** The entrance for `up`, `status` and `doctor`, where nobody chooses. What only an unusual start needs is loaded on demand. */
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { recoverAdvice } from "../../protocol/recovery-advice.ts";
 import type { RestoreTarget } from "../carry-out/restore-market.ts";
@@ -6,7 +6,11 @@ import { planRecovery } from "../plan/plan.ts";
 import type { StartContext } from "../survey/start-context.ts";
 import { surveySources } from "../survey/survey-sources.ts";
 
+export { lostDatabaseAdvice } from "../survey/database-losses.ts";
+export { deploymentOf, type StartContext } from "../survey/start-context.ts";
+
 const embeddedTarget = { log: { engine: "embedded" }, host: undefined, orders: undefined } as const;
+const loadPlanText = () => import("../report/plan-text.ts");
 
 /**
  * Resolves if the start may go on, after any restore or rebuild, and otherwise throws `CommandFailure`. `cluster` is
@@ -20,19 +24,17 @@ export async function decideStart(
 ): Promise<void> {
   const survey = await surveySources(start, { by: "up", cluster, say });
   const plan = planRecovery(survey.facts);
-  if (plan.step === "refuse") throw (await import("../report/plan-text.ts")).refusalOf(survey, plan);
+  if (plan.step === "refuse") throw (await loadPlanText()).refusalOf(survey, plan);
   const { location } = start;
   if (location === undefined || (plan.reason === "log-lost" && start.engineUrl !== undefined)) return;
   if (plan.step === "create" && survey.facts.archive === "read") {
     const { listArchivedNames, otherMarketsNotice } = await import("../survey/archived-names.ts");
     for (const line of otherMarketsNotice(await listArchivedNames(location), start.name)) say(line);
   }
-  if (plan.step === "restore")
-    return await (await import("../carry-out/auto-restore.ts")).autoRestore(
-      { ...start, location, ignored: survey.ignored },
-      target,
-      say,
-    );
+  if (plan.step === "restore") {
+    const { autoRestore } = await import("../carry-out/auto-restore.ts");
+    return await autoRestore({ ...start, location, ignored: survey.ignored }, target, say);
+  }
   // On an engine the running host rebuilds its database, because a peer may send the state sooner.
   if (plan.step === "rebuild" && start.engineUrl === undefined) {
     await (await import("../carry-out/carry-out.ts")).rebuildLostDatabases(survey, say);
@@ -41,9 +43,25 @@ export async function decideStart(
   await (await import("../carry-out/record-start.ts")).recordStart(survey, location, say);
 }
 
+/** Says why a start would take no orders, or may be a mistake, if that is so. `up` is the command that starts it. */
+export async function explainStart(
+  start: StartContext,
+  cluster: OpenedCluster,
+  up: string,
+): Promise<string | undefined> {
+  const survey = await surveySources(start, { by: "status", cluster, say: () => {} });
+  const { step, reason } = planRecovery(survey.facts);
+  if (reason && (step === "refuse" || reason === "no-majority" || (start.engineUrl && reason === "log-lost")))
+    return [...(await loadPlanText()).explainReason(survey, reason), recoverAdvice].join("\n");
+  const restore = survey.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isNewerRestore);
+  if (restore === undefined) return undefined;
+  return `${restore.location} has a newer restore of this market. If that replaces it, name the restored directory with --data, BAZAAR_DATA or bazaar.json.
+To go on with this directory instead, stop the restored market, and run \`${up}\`, with its other flags as before.`;
+}
+
 /**
- * A new host cannot know whether etcd or PostgreSQL has lost the end of the log. If no other host remembers, it leads
- * only if the plan for an empty host of a stopped market has no doubt. Returns that doubt, if any.
+ * A new host cannot know whether etcd or PostgreSQL has lost the end of the log. If no other host can confirm that end,
+ * the archive must. Returns `undefined` if it does, and otherwise the end of a sentence that says why the host waits.
  */
 export async function askArchiveAsWitness(
   start: StartContext,
@@ -53,6 +71,6 @@ export async function askArchiveAsWitness(
   const survey = await surveySources(start, { by: "witness", cluster, isRunning: false, say: () => {} });
   const { reason = "no-market" } = planRecovery(survey.facts);
   if (reason === "no-database") return undefined;
-  const lines = (await import("../report/plan-text.ts")).explainReason(survey, reason);
+  const lines = (await loadPlanText()).explainReason(survey, reason);
   return ["the archive does not.", ...lines, recoverAdvice].join(" ").replaceAll(/\s+/g, " ").slice(0, -1);
 }

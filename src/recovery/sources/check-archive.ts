@@ -1,5 +1,4 @@
-/** Reads every object of an archive, and finds those that are damaged. */
-
+/** For `restore --check`: reads every object of an archived history, and finds those that are damaged. */
 import { readSegments } from "../../storage/archive/maintenance/read-segments.ts";
 import { findCopyDamage, listCopies } from "../../storage/archive/objects/full-copy.ts";
 import { ObjectPruned } from "../../storage/archive/objects/pruned.ts";
@@ -28,12 +27,10 @@ export async function findArchiveDamage({
       return found;
     } catch (error) {
       ignoreObjectPrunedError(error);
+      // The market has pruned the log up to its oldest full copy meanwhile, so go on after that.
       const [oldest] = (await listCopies(objects)).copies;
-      next =
-        Math.max(
-          next,
-          inventory.segments.findLastIndex(({ last }) => last <= (oldest?.index ?? 0)),
-        ) + 1;
+      const lastPruned = inventory.segments.findLastIndex(({ last }) => last <= (oldest?.index ?? 0));
+      next = Math.max(next, lastPruned) + 1;
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Loads an earlier state of a market from a backup or archive, for `restore --keep-log`. The market's own log is later
- * replayed onto that state.
+ * Loads an earlier state of the market's own history from a backup or archive. The caller replays the market's log onto
+ * it, to rebuild a database or to read the log as a source.
  */
 import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -72,12 +72,8 @@ export function loadEarlierState(
   store: Store,
   output: RestoreOutput,
 ): Promise<EarlierState> {
-  return (isArchiveLocation(source) ? loadFromArchiveFolder : loadFromBackupFile)(
-    source,
-    market,
-    store,
-    output,
-  );
+  const load = isArchiveLocation(source) ? loadFromArchiveFolder : loadFromBackupFile;
+  return load(source, market, store, output);
 }
 
 async function loadFromBackupFile(
@@ -100,12 +96,8 @@ async function loadFromBackupFile(
       restoration?.backupPosition === contents.position &&
       Object.keys(restoration.accepted ?? {}).length === 0;
     if (!isOwn && !isFirstState) throw wrongMarketFailure(path, market);
-    const state = await fillStore(
-      progress.trackFile(file, "restoring"),
-      backup,
-      isOwn ? undefined : restoration,
-      store,
-    );
+    const tracked = progress.trackFile(file, "restoring");
+    const state = await fillStore(tracked, backup, isOwn ? undefined : restoration, store);
     return { index: contents.index, term: contents.term, time: state.counters.time };
   } finally {
     await file.close();
@@ -123,39 +115,29 @@ async function loadFromArchiveFolder(
   if (histories.length === 0) throw wrongMarketFailure(location, market);
   const { history: folder, sharedThrough } = await closestToLogs(histories, [market]);
   const listed = await listArchiveInventory(folder.objects);
-  const hasParted = ["ahead", "forked"].includes(await compareLogWithArchive(listed, readLog));
+  const hasForked = ["ahead", "forked"].includes(await compareLogWithArchive(listed, readLog));
   // Whether the market may continue without the archive's later entries is decided when it starts.
-  const through = hasParted ? Math.max(sharedThrough, neededThrough) : Number.POSITIVE_INFINITY;
+  const through = hasForked ? Math.max(sharedThrough, neededThrough) : Number.POSITIVE_INFINITY;
   const copies = listed.copies.filter(({ index }) => index <= through);
   const isProven = hasUniqueTerms || sharedThrough >= neededThrough;
-  if ((hasParted || histories.length > 1) && (!isProven || copies.length === 0))
+  if ((hasForked || histories.length > 1) && (!isProven || copies.length === 0))
     throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");
-  const { objects, inventory } = progress.trackArchive({
-    objects: folder.objects,
-    inventory: { ...listed, copies },
-  });
-  const copy = await findIntactCopy({ objects, inventory }, Number.POSITIVE_INFINITY, (line) =>
-    say(`Warning: ${line}`),
-  );
+  const archive = progress.trackArchive({ objects: folder.objects, inventory: { ...listed, copies } });
+  const copy = await findIntactCopy(archive, Number.POSITIVE_INFINITY, (line) => say(`Warning: ${line}`));
   if (copy === undefined) throw noUsableCopyFailure();
   if (copy.backup.origin.cluster !== origin.cluster) throw wrongMarketFailure(location, market);
-  const segments = inventory.segments.filter(
+  const segments = listed.segments.filter(
     ({ first }) => first <= neededThrough && copy.copy.index < neededThrough,
   );
-  const needed = { objects, inventory: { ...inventory, copies: [copy.copy], segments } };
-  const {
-    last,
-    market: replayed,
-    problem,
-    atMs,
-  } = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store, through);
-  if (problem !== undefined)
+  const needed = { ...archive, inventory: { ...listed, copies: [copy.copy], segments } };
+  const end = await replayArchive(needed, copy, Number.POSITIVE_INFINITY, store, through);
+  if (end.problem !== undefined)
     throw incompatibleSourceFailure(
       folder.location,
       data,
-      `cannot be replayed up to the point where the market's own log begins: ${problem}`,
+      `cannot be replayed up to the point where the market's own log begins: ${end.problem}`,
       "That new market would lack all orders placed after the point where the replay stopped.",
-      atMs,
+      end.atMs,
     );
-  return { ...last, time: replayed.time };
+  return { ...end.last, time: end.market.time };
 }

@@ -61,17 +61,14 @@ function describeObject({ inventory: { copies, segments } }: ArchivedMarket, key
   return `the full copy of ${isoTime(copy.atMs)}, part ${parts.indexOf(key) + 1} of ${parts.length}`;
 }
 
-/** Runs a restore whose results, warnings and progress all go to `say`. */
+/** Runs `restore`, and reports its progress until it ends. Without `print`, its results go to `say` too. */
 export function withProgress<Result>(
-  say: (line: string) => void,
-  restore: (output: {
-    say: typeof say;
-    print: typeof say;
-    progress: RestoreProgressReporter;
-  }) => Promise<Result>,
+  say: RestoreOutput["say"],
+  restore: (output: RestoreOutput) => Promise<Result>,
+  print = (text: string): void => say(text.trimEnd()),
 ): Promise<Result> {
   const progress = new RestoreProgressReporter(say);
-  return restore({ say, print: (text) => say(text.trimEnd()), progress }).finally(() => progress.close());
+  return restore({ say, print, progress }).finally(() => progress.close());
 }
 
 export interface RestoreOutput {

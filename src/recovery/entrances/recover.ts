@@ -1,0 +1,127 @@
+/** The entrance for `recover`: surveys the sources, plans the choices, and reports them or carries out the operator's. */
+import { resolve } from "node:path";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { quoteForMessage } from "../../lib/command-line/flags.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import {
+  isBeingRestored,
+  type OpenedCluster,
+  prepareDirectory,
+  readCluster,
+  readSecret,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import { lockDataDirectory } from "../../processes/supervisor/data-directory/data-directory-lock.ts";
+import { followSuccessors, refuseIfSetAside } from "../../processes/supervisor/data-directory/successor.ts";
+import { allocateHostNumber, defaultHostName } from "../../processes/supervisor/hosts/host-identity.ts";
+import {
+  hasMarket,
+  readLogRecord,
+  readMarketToJoin,
+} from "../../processes/supervisor/hosts/shared-market.ts";
+import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
+import { carryOut } from "../carry-out/carry-out.ts";
+import type { RestoreTarget } from "../carry-out/restore-market.ts";
+import { type Facts, type Plan, planRecovery } from "../plan/plan.ts";
+import { reportText } from "../report/plan-text.ts";
+import { listArchivedNames, otherMarketsNotice } from "../survey/archived-names.ts";
+import type { StartContext } from "../survey/start-context.ts";
+import type { Survey } from "../survey/survey.ts";
+import { surveySources } from "../survey/survey-sources.ts";
+
+export type ChosenName = Pick<StartContext, "name" | "isNameFromArchive">;
+
+interface RecoverRequest extends Pick<RestoreTarget, "log" | "orders"> {
+  /** The value of `--data`. Its pointers lead to the market's current directory. */
+  readonly data: string;
+  /** The id of the choice to carry out. Without it, the choices are only reported. */
+  readonly choose: string | undefined;
+  readonly "host-name": string | undefined;
+  readonly "quiet-for": number;
+  /** Names the market of an empty directory, given the names in the archive. */
+  chooseName(archived: readonly string[]): Promise<ChosenName>;
+  say(line: string): void;
+}
+
+interface Outcome {
+  readonly text: string;
+  /** `data` is the directory of the restored market, which `--data` now leads to. */
+  readonly done?: { readonly choice: string; readonly data?: string };
+}
+
+export async function recover(
+  settings: StartContext,
+  request: RecoverRequest,
+): Promise<Outcome & { readonly facts: Facts; readonly plan: Plan }> {
+  const [{ data, engineUrl: url }, { choose: id, log, say }] = [settings, request];
+  if (!isBeingRestored(data)) prepareDirectory(data, "--data DIR");
+  const isBesideHost = isDirectoryLocked(data) && !id?.startsWith("restore");
+  const advice = "A restore needs a stopped market: run `bazaar down` on every host.";
+  const lock = isBesideHost ? undefined : await lockDataDirectory(data, { advice });
+  try {
+    refuseIfSetAside(data, followSuccessors(data).directory);
+    const cluster = readCluster(data, log) ?? (await readMarketOnEngine(url));
+    const start = cluster ? { ...settings, name: cluster.file.market.name } : await named(settings, request);
+    const isRunning = url === undefined ? isBesideHost : undefined;
+    const survey = await surveySources(start, { by: "recover", cluster, isRunning, say });
+    const [{ facts }, plan] = [survey, planRecovery(survey.facts)];
+    if (id === undefined) return { facts, plan, text: reportText(survey, plan) };
+    return { facts, plan, ...(await choose(id, plan, survey, request)) };
+  } finally {
+    lock?.release();
+  }
+}
+
+async function named(start: StartContext, { chooseName, say }: RecoverRequest): Promise<StartContext> {
+  const names = start.location === undefined ? [] : await listArchivedNames(start.location);
+  const chosen = await chooseName(names);
+  for (const line of otherMarketsNotice(names, chosen.name)) say(line);
+  return { ...start, ...chosen };
+}
+
+async function readMarketOnEngine(url: string | undefined): Promise<OpenedCluster | undefined> {
+  if (url === undefined || (await readLogRecord(url)) === undefined) return undefined;
+  // The log of a `restore` has no market until its first start, which its directory may not have survived.
+  if (!(await hasMarket(url))) return undefined;
+  const secret = process.env.BAZAAR_SECRET;
+  if (secret) return { file: { ...(await readMarketToJoin(url, secret)), replicas: [] }, secret };
+  throw usageFailure(
+    "The data directory has no market, so `recover` needs the market's secret.",
+    "Set BAZAAR_SECRET as for --join, or give --data a host's directory.",
+  );
+}
+
+async function choose(id: string, plan: Plan, survey: Survey, request: RecoverRequest): Promise<Outcome> {
+  const choice = plan.choices.find((each) => each.id === id);
+  if (choice === undefined)
+    throw new CommandFailure(
+      exitCodes.failure,
+      `${quoteForMessage(id)} is not among the choices now. No orders or stock were changed.`,
+      [
+        "A market may have run since it was offered. Run this command without --choose to see the current choices.",
+      ],
+    );
+  const { log, orders, say, data: given, "quiet-for": quietSeconds } = request;
+  const name = survey.cluster?.file.host?.name ?? request["host-name"] ?? defaultHostName();
+  const host =
+    log.url !== undefined && choice.action.startsWith("restore")
+      ? { name, number: await allocateHostNumber(log.url, name) }
+      : undefined;
+  const data = await carryOut(choice, survey, { log, host, orders }, say, quietSeconds, resolve(given));
+  if (data === undefined)
+    return { text: "The choice is stored. Hosts start with their usual settings.\n", done: { choice: id } };
+  const [secret, old] = [readSecret(data), survey.start.data];
+  const isDisposable =
+    survey.start.joins && survey.start.autoRestores && secret === process.env.BAZAAR_SECRET;
+  const lines = [
+    `Restored. Start the ${log.url ? "hosts with their" : "market with its"} usual settings.`,
+    log.url && !isDisposable && `Start this host first, because ${data} has the only database.`,
+    log.url &&
+      secret !== (survey.cluster?.secret ?? process.env.BAZAAR_SECRET) &&
+      `Other hosts need the secret in ${data}/secret. Those that had another one need empty data directories.`,
+    data !== old &&
+      `The market's files, logs and reports are now in ${data}, and --data ${quoteForShell(given)} leads there. The old data is set aside in ${old}/order-*, with any customers who were erased since. Delete those folders when you no longer need them.`,
+    "After the start, run `bazaar doctor`, which lists the keys, sales and webhooks to resume.",
+  ];
+  const text = `${lines.filter(Boolean).join("\n")}\n`;
+  return { text, done: { choice: id, ...(!isDisposable && { data }) } };
+}

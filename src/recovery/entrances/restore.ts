@@ -1,0 +1,127 @@
+/** The entrance for `restore`. The operator chooses by naming the source, so no other source is surveyed. */
+import { resolve } from "node:path";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { usesEmbeddedLog } from "../../processes/inspection/replica-files.ts";
+import {
+  containsCluster,
+  prepareForRestore,
+} from "../../processes/supervisor/data-directory/data-directory.ts";
+import type { FirstStart } from "../../processes/supervisor/hosts/host-setup.ts";
+import { retryIfPruned } from "../../storage/archive/objects/pruned.ts";
+import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { lockDirectory } from "../../storage/sqlite/file/directory-lock.ts";
+import { type RebuildTarget, rebuildDatabases } from "../carry-out/rebuild-database.ts";
+import { type RestoreTarget, restoreInto } from "../carry-out/restore-market.ts";
+import { openSource, type RestoreSource } from "../carry-out/restore-source.ts";
+import { isArchiveLocation } from "../sources/backup-file.ts";
+import { type RestoreOutput, withProgress } from "../sources/restore-progress.ts";
+
+/** The flags of `restore`, which docs/reference/commands.md describes. */
+type Flags = Readonly<
+  { data: string; undo: readonly string[] } & Record<"check" | "staging" | "keep-log", boolean> &
+    Record<"until" | "orders" | "host-name", string | undefined> &
+    Record<"log" | "replaces", RestoreTarget["log"] | undefined>
+>;
+
+/** Checks or restores the source at `path`, and returns the advice on how to start its market. */
+export function restore(
+  path: string,
+  flags: Flags,
+  { say, print }: Omit<RestoreOutput, "progress">,
+): Promise<string> {
+  if (flags.replaces && (flags["keep-log"] || flags.staging))
+    throw usageFailure("--staging and --keep-log replace no market.", "Leave --replaces out.");
+  if (flags["keep-log"]) return withProgress(say, (output) => restoreKeepingLog(path, flags, output), print);
+  const run = flags.check ? checkSource : restoreSource;
+  return withProgress(say, (output) => retryIfPruned(() => run(path, flags, output), say), print);
+}
+
+/** Builds a database from the archive, beside that of `target.runningReplica`. */
+export const rebuildReplica = (
+  archive: string,
+  target: RebuildTarget,
+  say: RestoreOutput["say"],
+): Promise<void> => withProgress(say, (output) => rebuildDatabases(archive, target, output));
+
+async function checkSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
+  const source = await openSource(path, flags, output);
+  await source.check().finally(source.close);
+  return "";
+}
+
+async function restoreSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
+  const source = await openSource(path, flags, output);
+  const advice = await createMarket(source, flags, output).finally(source.close);
+  if (!isArchiveLocation(path))
+    output.say(
+      `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/erasure.md).`,
+    );
+  return advice;
+}
+
+async function restoreKeepingLog(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
+  const [data, engineUrl] = [resolve(flags.data), flags.log?.url];
+  if (flags.check || flags.staging || flags.until !== undefined || flags.undo.length > 0)
+    throw usageFailure(
+      "--keep-log rebuilds the market's newest state, so it cannot be combined with --check, --staging, --until or --undo.",
+      "Leave one of the flags out.",
+    );
+  if (!containsCluster(data))
+    throw usageFailure(
+      `--keep-log needs an existing market, but ${data} has none.`,
+      "Correct --data, or leave --keep-log out.",
+    );
+  if (usesEmbeddedLog(data) !== (engineUrl === undefined))
+    throw usageFailure(
+      `The market in ${data} uses a different kind of log storage than --log specifies.`,
+      "Pass the same --log value that you use with `bazaar up`.",
+    );
+  const lock = lockDirectory(data);
+  await rebuildDatabases(path, { data, engineUrl }, output).finally(() => lock.release());
+  return `Start it with \`bazaar up --data ${quoteForShell(flags.data)}\` and its usual flags.\n`;
+}
+
+async function createMarket(source: RestoreSource, flags: Flags, output: RestoreOutput): Promise<string> {
+  const { staging: isStaging, orders } = flags;
+  // The log's address may come from the original's variables or settings file, so a staging copy ignores it.
+  const [directory, external] = [resolve(flags.data), isStaging ? undefined : flags.log];
+  const replaced = flags.replaces?.url;
+  const beforeCompletion =
+    replaced === undefined
+      ? undefined
+      : await (await import("../carry-out/replace-market.ts")).prepareReplacement(replaced, source);
+  prepareForRestore(directory);
+  const lock = lockDirectory(directory);
+  try {
+    const { engine, url } = external ?? { engine: "embedded" };
+    const { host } = url === undefined ? {} : await setUpFirstHost(url, flags["host-name"]);
+    await deleteArchiveNotes(directory);
+    const target = { directory, log: { engine, url }, host, orders, isStaging, beforeCompletion };
+    await restoreInto(target, source, output);
+  } finally {
+    lock.release();
+  }
+  if (external !== undefined && replaced === undefined)
+    output.say(
+      "No market was marked as replaced (--replaces), so see that no host of the old one runs or starts again. Both would sell the same units.",
+    );
+  const log = external === undefined ? "" : " --log URL";
+  const start = `restored to ${directory}; start it with \`bazaar up --data ${quoteForShell(flags.data)}${log}\`\n`;
+  const settings = isStaging
+    ? "This staging copy has no webhooks. Give it a --port of its own, and none of the original's --archive, --log and --join.\n"
+    : "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port, and name the new directory in BAZAAR_DATA or bazaar.json.\n";
+  const join =
+    log && "URL is the new address; --join URL works too. Other hosts join it with empty directories.\n";
+  return start + join + settings;
+}
+
+/**
+ * Prepares this host as the first one of a market whose log is on an external engine. Throws `CommandFailure` if the
+ * engine already has a market at this URL.
+ */
+async function setUpFirstHost(url: string, name: string | undefined): Promise<FirstStart> {
+  const { HostSetup } = await import("../../processes/supervisor/hosts/host-setup.ts");
+  const setup = new HostSetup({ url, joins: false, name, address: undefined, secret: undefined });
+  return await setup.prepareFirstStart();
+}
