@@ -310,7 +310,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await page.goto(`${market.url}/office#/import`);
       await page.getByRole("radio", { name: "Edit items" }).check();
       const buffer = Buffer.from("name,price,quantity @ north,quantity @ south\nMug,1.00,30,7\n");
-      await page.getByLabel("File of items").setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
+      await page
+        .getByLabel("File", { exact: true })
+        .setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
       await page.getByRole("cell", { name: "37", exact: true }).waitFor();
       await api("POST", "locations", { name: "repairs", sells: false });
       await open(`/items/${(await api("GET", "items/Pen")).id}`, "Count");
@@ -492,6 +494,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await pays("elsewhere");
       await review("a difference in cash");
       const order = `orders/${(await save("Exchange")).number}`;
+      await told("Pay the customer €46.00 yourself");
       assert.equal((await api("GET", `${order}/purchase`)).providerBalanceMinor, 6_400);
       await enter(order, "Edit payment", {});
       await field("Paid").selectOption("provider");
@@ -510,6 +513,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await dialog.getByText("The chargeback paid only a part").waitFor();
       await press("Close");
       await unsettled.getByRole("button", { name: "Settle by hand" }).click();
+      await dialog.getByText(/stop counting the purchase as unpaid.*in no export/).waitFor();
       await save("Settle for good");
       await told("pay the other €36.00");
       await unsettled.waitFor({ state: "detached" });
@@ -556,7 +560,10 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await told("Nothing is owed.");
       await unsettled.waitFor({ state: "detached" });
 
-      await enter(order, "Edit payment", { Amount: "50" });
+      await enter(order, "Edit payment", { Amount: "88" });
+      await press("Review");
+      await dialog.getByText("At most €87.00 can be recorded").waitFor();
+      await field("Amount").fill("50");
       await review();
       await save("Save");
       await told("The buyer owes €8.00.");
@@ -570,6 +577,17 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       ]);
     },
   );
+
+  await t.test("an unpaid order shows no payout, and awaits no payment once it is cancelled", async () => {
+    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
+    await api("POST", `${order}/payment`, { paid: "unpaid" });
+    const { version } = await api("GET", `${order}/purchase`);
+    await api("POST", `${order}/purchase/outcome`, { version, outcome: "shortfall", amountMinor: 6_400 });
+    await api("POST", `${order}/cancel`);
+    await page.goto(`${market.url}/office#/${order}`);
+    await page.getByText("no payment is recorded or due").waitFor();
+    assert.equal(await page.getByText(/^shortfall, /).count(), 0);
+  });
 
   await t.test(
     "an order whose payment cannot be saved is opened, and not offered for placing again",

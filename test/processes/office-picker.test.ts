@@ -42,7 +42,9 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await open("/import");
     await choose(job);
     const buffer = Buffer.from(text);
-    await page.getByLabel("File of items").setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
+    await page
+      .getByLabel("File", { exact: true })
+      .setInputFiles({ name: "a.csv", mimeType: "text/csv", buffer });
   };
   const matches = page.getByRole("listbox").getByRole("option");
   const add = (name: string, more: object = {}) =>
@@ -261,7 +263,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     await assertAccessible(page, "the question about a location");
     assert.equal(await main.locator("option", { hasText: "a new location" }).count(), 0);
-    await box("The location “St. Mary” is").selectOption("the same as north");
+    await box("The location “St. Mary” is").selectOption("the existing north");
     await main.getByText("choose “skip them” above").waitFor();
     await box("Unknown items").selectOption("skip them");
     await main.getByText("1 unknown item skipped").click();
@@ -275,7 +277,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await api("POST", "locations", { name: "Pier" });
     await startImport("Count the stock", "name,on hand @ Pier\nNib,2\n");
     await main.getByText('The total of "Nib" goes from 8 to 10.').waitFor();
-    await box("The location “Pier” is").selectOption("the same as Pier");
+    await box("The location “Pier” is").selectOption("the existing Pier");
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 10);

@@ -81,7 +81,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   const importFile = async (text: string): Promise<void> => {
     await page.getByRole("radio", { name: "Edit items" }).check();
     await page
-      .getByLabel("File of items")
+      .getByLabel("File", { exact: true })
       .setInputFiles({ name: "items.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
   };
 

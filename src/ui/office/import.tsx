@@ -312,7 +312,7 @@ function FileImport(props: {
     "quantity" in read &&
     !("location" in read) &&
     (added > 0 || job !== "edit");
-  const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the same as ${name}`] as const);
+  const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the existing ${name}`] as const);
   const asNew = job === "edit" ? [["new", "a new location"] as const] : [];
   const meanings = (name: string): readonly (readonly [string, string])[] =>
     name === "default" ? [["=default", "the existing default"]] : [...asNew, ...existing];
@@ -435,7 +435,7 @@ export function ImportScreen(): JSX.Element {
         {job && (
           <>
             <label>
-              File of items
+              File
               <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
             </label>
             <p class="muted">{fileHints[job]} You see what would change before anything does.</p>
