@@ -705,7 +705,7 @@ export interface components {
             readonly failing?: readonly components["schemas"]["FailingChange"][];
             /** @description With `failing`: these changes, those behind them, and others that later changes have passed. At 1,000, the webhook waits. */
             readonly pending?: number;
-            /** @description In the list: the age of the oldest change that has not been delivered. With `concurrency`, failing changes and those behind them do not count. */
+            /** @description In the list: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
             /**
              * Format: date-time
@@ -722,7 +722,7 @@ export interface components {
             readonly added: number;
             readonly changed: number;
             readonly unchanged: number;
-            /** @description Rows whose quantity was ignored. `setStock=true` reads them as a count, and `delivery` adds them. */
+            /** @description Rows whose quantity was ignored. `job=count` reads them as a count, and `job=receive` adds them. */
             readonly keptStocks: number;
             readonly problemCount: number;
             /** @description Rows that are not items, such as those with only a picture. Warnings say why. */
@@ -1912,10 +1912,13 @@ export interface components {
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
-            /** @description Set if the problem is a question. Send the file again with the `answer` of one choice. `units` is the total that the choice reads. */
+            /** @description Set if the problem is a question. Send the file again with the `answer` of one choice. */
             readonly choices?: readonly {
+                /** @description The value for the parameter `answer`. */
                 readonly answer: string;
+                /** @description The choice in words. */
                 readonly label: string;
+                /** @description The total of the rows in question, if read in this way. */
                 readonly units?: number;
             }[];
         };

@@ -9,7 +9,7 @@ import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
-import { type CountedGroup, countedUnits, repeatedCountQuestions } from "./repeated-counts.ts";
+import { type CountedGroup, countedUnits, namesBin, repeatedCountQuestions } from "./repeated-counts.ts";
 import { compareStocks, rowQuantities, type StockOptions } from "./stock-comparison.ts";
 
 interface CountedItem {
@@ -22,6 +22,10 @@ interface CountedChange {
   readonly row: ItemFileRow;
   readonly change: ItemDifference;
 }
+
+/** Whether the row counts anything. A zero does, and a blank does not. */
+export const hasCount = (row: ItemFileRow): boolean =>
+  rowQuantities(row).length > 0 || row.notStockedAt !== undefined;
 
 const lacksLocation = (row: ItemFileRow): boolean => row.quantity !== undefined && !row.namesDefault;
 
@@ -37,21 +41,22 @@ export class CountTally {
     this.#hasLocation = hasLocation;
   }
 
-  /** Returns whether the row counts anything. A zero does, and a blank does not. */
+  /** Returns whether the row matters. A blank one does only as an uncounted bin of an item that other rows count. */
   list(row: ItemFileRow): boolean {
-    return rowQuantities(row).length > 0 || row.notStockedAt !== undefined;
+    return hasCount(row) || namesBin(row);
   }
 
   /** Gives a row to its item. The locations must be spelt as in the market. */
   receive(row: ItemFileRow, item: ItemRow): undefined {
     const entry = this.#items.get(item.id);
     if (entry !== undefined) entry.rows.push(row);
-    else if (this.list(row)) this.#items.set(item.id, { item, rows: [row] });
+    else this.#items.set(item.id, { item, rows: [row] });
   }
 
   /** Yields each item's change, its problem, or undefined if its rows are in doubt. The questions about those follow. */
   *changes(options: StockOptions): Iterable<CountedChange | FileProblem | undefined> {
-    for (const entry of this.#items.values()) yield this.#compare(entry, options);
+    for (const entry of this.#items.values())
+      if (entry.rows.some(hasCount)) yield this.#compare(entry, options);
     yield* repeatedCountQuestions(this.#doubtful, this.#answers);
   }
 
@@ -67,6 +72,18 @@ export class CountTally {
       rowQuantities(row).map((at) => ({ ...at, line: row.line, bin: row.bin ?? "" })),
     );
     const groups = Map.groupBy(counted, ({ location }) => location);
+    const bins = new Set(counted.map(({ location, bin }) => `${location}\n${bin}`));
+    const uncounted = rows.find((row) => {
+      const { bin, binLocation = defaultLocation } = row;
+      return (
+        namesBin(row) && !hasCount(row) && groups.has(binLocation) && !bins.has(`${binLocation}\n${bin}`)
+      );
+    });
+    if (uncounted)
+      return {
+        line: uncounted.line,
+        problem: `This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`,
+      };
     const totals = [...groups].flatMap(([location, group]) => {
       const quantity = countedUnits(group, this.#answers);
       if (quantity !== undefined) return { location, quantity };

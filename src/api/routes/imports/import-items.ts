@@ -181,10 +181,15 @@ async function openFile(
   const { questions, readings } = opened;
   const [first] = readings;
   if (first === undefined || (questions.length > 0 && earlier === undefined)) return [...questions];
-  if (earlier !== undefined)
-    for (const read of readings.slice(1)) {
+  if (earlier !== undefined && readings.length > 1)
+    for (const read of readings) {
+      const trial = await read();
+      if ("problem" in trial || !(await repeatsDelivery(trial, earlier))) continue;
       const file = await read();
-      if (!("problem" in file) && (await repeatsDelivery(file, earlier))) return await read();
+      if ("problem" in file) return file;
+      const column = JSON.stringify(file.columns.get("quantity") ?? file.stores[0]?.heading);
+      const warning = `The file can be read in several ways, and repeats the delivery with the units under ${column}. If it corrects that delivery instead, change the stock by the difference.`;
+      return { ...file, doubts: [warning, ...file.doubts] };
     }
   return await first();
 }
@@ -402,6 +407,10 @@ export function fileRefusedProblem(problems: readonly FileProblem[], problemCoun
   const translations = Object.entries(parametersByFlag).flatMap(([flag, name]) =>
     first?.problem.includes(`--${flag}`) ? `--${flag} is the parameter ${name}` : [],
   );
+  for (const job of importJobs) {
+    const command = `\`bazaar ${job === "edit" ? "import" : job}\``;
+    if (first?.problem.includes(command)) translations.push(`${command} is the parameter job=${job}`);
+  }
   const byHttp = translations.length > 0 ? ` By HTTP, ${translations.join(", and ")}.` : "";
   const message = `Nothing was imported. ${where}${first?.problem ?? ""}${byHttp}${more}`;
   return problem(fileRefusedError, message, { problemCount, problems });

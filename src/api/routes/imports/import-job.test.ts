@@ -52,7 +52,7 @@ test("rival quantities are asked about with their totals, and a repeated deliver
   const { world, stocks, answer } = await openShop(t);
   const totals = await answer(shipped, receive, "quantity=Ship Qty");
   assert.deepEqual([totals["quantity=Quantity"], totals["quantity=Ship Qty"]], [10, 6]);
-  await answer(shipped, receive);
+  assert.match(await importWarnings(world, shipped, receive), /repeats the delivery .* "Ship Qty"/);
   assert.equal((await postImport(world, shipped.replace("6", "7"), receive)).status, 409);
   await answer(counted, count, "quantity=Count");
   assert.deepEqual(await stocks(), [19, 93]);
@@ -98,9 +98,10 @@ test("a count adds distinct bins, and asks about rows that may be recounts or su
     ["A,6 B,8", 14],
     ["A, B,", 14],
     ["A,0 A,0", 0],
-    ["A,6 B, C,0", 6],
+    ["A,6 A, C,0 Total,", 6],
     ["A,5 B,5", 10, "rows=add"],
-    ["A,5 Zw,5", 5, "rows=parts"],
+    ["A,5 Zw,5", 5, "rows=each", "rows-2=parts"],
+    ["A,6 B,7 Total,13", 13, "rows=parts"],
     ["A,6 ,7", 13, "rows=add"],
     ["A,6 B,2 a,7", 9, "rows=last"],
     ["A,6 B,2 Total,9", 8, "rows=each", "rows-2=2+3"],
@@ -118,6 +119,11 @@ test("a count adds distinct bins, and asks about rows that may be recounts or su
   assert.deepEqual(await stocks(), [9, 50]);
   await answer(`${toFile("A,1 B,2 AB,3")}\nCUP-1,C,49`, count, "rows=last", "rows-2=parts");
   assert.deepEqual(await stocks(), [3, 49]);
+  await answer(`${toFile("A,6 B,7 Total,13")}\nCUP-1,D,50\nGONE-1,E,`, count, "rows=parts", "rows-5=add");
+  assert.deepEqual(await stocks(), [13, 100]);
+  await answer(`${toFile("A,6 B,7 A,5 Total,12")}\nCUP-1,C,49`, count, "rows=last", "rows-2=3+4");
+  assert.deepEqual(await stocks(), [12, 49]);
+  assert.match(await importErrorMessage(world, toFile("A,6 B,"), count), /Line 3: This bin .* write 0/);
 });
 
 test("held units are deducted once from the sum of the bins, and from a count typed into an export", async (t) => {
@@ -141,7 +147,10 @@ test("the advice for a count in bins leads to the counted units", async (t) => {
   const bins = "SKU,Bin,Qty\nMUG-1,A1,6\nMUG-1,B2,7";
   const located = bins.replace("Bin", "Location");
   const advice = /use `bazaar count` with --column location=/;
-  assert.match(await importErrorMessage(world, bins, setStockQuery), /For a count, use `bazaar count`/);
+  assert.match(
+    await importErrorMessage(world, bins, setStockQuery),
+    /For a count, use `bazaar count`.* job=count/,
+  );
   assert.match(await importWarnings(world, located, `${setStockQuery}&dryRun=true`), advice);
   for (const file of [bins, located]) await answer(file, count);
   assert.deepEqual(await stocks(), [13, 50]);
@@ -170,6 +179,8 @@ test("a count keeps locations apart, and asks where their units may be the same"
     /Line 4: The row names no location/,
   );
   assert.match(await importErrorMessage(world, "SKU,Count\nMUG-1,20", count), /--location default/);
+  assert.match(await importErrorMessage(world, `${north}\nMUG-1,NORTH,C,`, count), /Line 4: This bin/);
+  await answer("SKU,Location,Bin,Count\nMUG-1,default,A,13\nMUG-1,north,B,", count);
   await answer(`${north}\nMUG-1,default,A,6`, count);
   assert.deepEqual(await stocks(), [13, 50]);
 });
@@ -196,6 +207,12 @@ test("the chosen column decides a row that names different items, and no other r
   assert.deepEqual(await stocks(), [14, 56]);
   await answer("SKU,Name,Count\nMUG-1,Cup,6", count, "item=SKU");
   assert.deepEqual(await stocks(), [6, 56]);
+  await answer("Item,Description,Qty\nMUG-1,Blue mug,8", count);
+  const foreign = "Barcode,Description,Qty\n4006381333931,Cup,9";
+  await answer(foreign, `${count}&skipUnknown=true`, "item=Barcode");
+  assert.deepEqual(await stocks(), [8, 56]);
+  await answer(foreign, count, "item=Description");
+  assert.deepEqual(await stocks(), [8, 9]);
 });
 
 test("a delivery or count adds no item, sku or location", async (t) => {

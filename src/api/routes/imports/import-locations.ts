@@ -19,7 +19,7 @@ import { rowQuantities } from "./stock-comparison.ts";
 
 export const renamingAdvice = "For a renamed location, use --same-location NAME=EXISTING.";
 
-export const binsAdvice = `If the file's locations are bins, use \`bazaar count\` with ${columnFlag("location", "")}.`;
+export const binsAdvice = `If all rows name bins of one location, use \`bazaar count\` with ${columnFlag("location", "")}.`;
 
 /** An error message lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
@@ -115,7 +115,7 @@ export class ImportLocations {
     if (known !== undefined) return known;
     if (!this.#mayAdd) {
       if (this.unknownNames.size < importLimits.listed) this.unknownNames.add(given);
-      return `${this.notFoundMessage(given)} If the rows name bins, say so with ${columnFlag("location", "")}. ${renamingAdvice}`;
+      return `${this.notFoundMessage(given)} If all rows name bins of one location, say so with ${columnFlag("location", "")}. ${renamingAdvice}`;
     }
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
@@ -133,7 +133,8 @@ export class ImportLocations {
     setStock: boolean,
   ): ItemFileRow | string {
     const notStockedAt = given.notStockedAt?.flatMap((name) => this.find(name)?.name ?? []);
-    const row = notStockedAt ? { ...given, notStockedAt } : given;
+    const binLocation = given.binLocation && this.find(given.binLocation)?.name;
+    const row = { ...given, ...(notStockedAt && { notStockedAt }), ...(binLocation && { binLocation }) };
     if (row.stocks === undefined) return row;
     const advice = setStock
       ? binsAdvice

@@ -20,7 +20,7 @@ import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
-import type { CountTally } from "./count-tally.ts";
+import { type CountTally, hasCount } from "./count-tally.ts";
 import type { DeliveryTally } from "./delivery-tally.ts";
 import { type ImportJob, isStockJob } from "./import-job.ts";
 import { ImportLinks } from "./import-links.ts";
@@ -39,6 +39,7 @@ import {
   findItemConflict,
   type ItemConflict,
   itemConflictQuestion,
+  matchByLabels,
 } from "./item-conflicts.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, toListedChange } from "./listed-change.ts";
@@ -224,7 +225,7 @@ export class ImportPlan {
       else if (this.#tally?.list(row) === false && !row.invalid)
         this.#recordOutcome(row, {
           kind: "skipped",
-          note: `The row is skipped, because it has no ${delivery ? "units" : "count"}.`,
+          note: "The row is skipped, because it has no units.",
         });
       // A repeated delivery is not matched again, because its items may have been renamed since.
       else if (delivery?.earlier === undefined) rows.push(row);
@@ -423,12 +424,11 @@ export class ImportPlan {
       const problem = `The file adds the location ${quoteCellText(added.name)}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
       return void this.#reportProblem({ line, problem });
     }
-    const conflict = findItemConflict(row, found.items);
-    if (conflict && isStockJob(this.#options.job)) {
-      const item = conflict.items.get(this.#options.answers?.get("item") ?? "");
-      if (item === undefined) return void this.#itemConflicts.push(conflict);
-      return this.#recordOutcome(row, compareMatchedRow({ line }, item, this.#options));
-    }
+    const { job, answers } = this.#options;
+    const labeled = isStockJob(job) && matchByLabels(row, found.items, answers?.get("item"));
+    if (labeled && "items" in labeled) return void this.#itemConflicts.push(labeled);
+    if (labeled) return this.#recordOutcome(row, compareMatchedRow({ line }, labeled, this.#options));
+    const conflict = job === undefined && findItemConflict(row, found.items);
     if (conflict)
       this.#addWarning(
         line,
@@ -489,6 +489,11 @@ export class ImportPlan {
   #recordOutcome(row: ItemFileRow, compared: RowComparison, source?: ItemSource): PlannedRow | undefined {
     const { line, name, sku, invalid } = row;
     if (invalid && compared.kind !== "unknown") return void this.#reportProblem(invalid);
+    if (this.count && !invalid && !hasCount(row)) {
+      if ("edit" in compared) this.count.receive(row, compared.item);
+      this.#file.notes.add(line, "The row is skipped, because it has no count.");
+      return void this.skipped++;
+    }
     if (compared.kind === "impossible") return void this.#reportProblem({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "unknown" && ++this.unknownCount <= importLimits.listedUnknown)

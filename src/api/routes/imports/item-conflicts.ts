@@ -10,20 +10,26 @@ import { quoteCellText } from "./quote-cell-text.ts";
 
 export interface ItemConflict {
   readonly line: number;
-  /** The item that each cell names, keyed by the cell's heading. */
-  readonly items: ReadonlyMap<string, ItemRow>;
+  /** The item that each cell names, keyed by the cell's heading. Only the first may name none. */
+  readonly items: ReadonlyMap<string, ItemRow | undefined>;
 }
 
 const describes = (text: string, { name, sku = "", title, links }: ItemRow): boolean =>
   [name, title, links?.product?.name].some((own) => own !== undefined && isSameName(own, text)) ||
   isSameName(name, appendCodeToName(text, sku));
 
-/** Text that names no item is no conflict, because suppliers have their own names and codes. */
+/**
+ * Suppliers have their own names and codes, so text that names no item is no conflict. It is one only if the row would
+ * be unknown (`isUnknown`), although a later cell names an item.
+ */
 export function findItemConflict(
   { line, labels = [] }: ItemFileRow,
   found: CandidateItemIndex,
+  isUnknown = false,
 ): ItemConflict | undefined {
-  const items = new Map<string, ItemRow>();
+  const items = new Map<string, ItemRow | undefined>(
+    isUnknown && labels[0] ? [[labels[0].heading, undefined]] : [],
+  );
   for (const { heading, text } of labels) {
     const item = found.withSku(text) ?? found.withName(text);
     const [first] = items.values();
@@ -33,10 +39,28 @@ export function findItemConflict(
   return new Set(items.values()).size > 1 ? { line, items } : undefined;
 }
 
+/**
+ * Finds the item of a stock job's row where its sku and name do not suffice, or the conflict to ask about. Returns
+ * undefined if the row is matched as any other. `answer` is the heading that decides a conflict.
+ */
+export function matchByLabels(
+  row: ItemFileRow,
+  found: CandidateItemIndex,
+  answer = "",
+): ItemRow | ItemConflict | undefined {
+  const { sku, name = "", variant } = row;
+  const isUnknown = !variant?.options.length && !found.withSku(sku ?? "") && !found.withName(name);
+  const conflict = findItemConflict(row, found, isUnknown);
+  if (conflict) return conflict.items.has(answer) ? conflict.items.get(answer) : conflict;
+  // A column such as `Item` may have skus as well as names.
+  return isUnknown && sku === undefined && !row.source ? found.withSku(name) : undefined;
+}
+
 export function describeItemConflict({ items }: ItemConflict): string {
   const named = Array.from(
     items,
-    ([heading, { name }]) => `${quoteCellText(name)} under ${quoteCellText(heading)}`,
+    ([heading, item]) =>
+      `${item ? quoteCellText(item.name) : "an unknown one"} under ${quoteCellText(heading)}`,
   );
   return `The row names different items: ${named.join(", and ")}.`;
 }

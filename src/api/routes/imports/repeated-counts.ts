@@ -27,7 +27,9 @@ const sumsMax = 4_096;
 const shownMax = 8;
 
 const totalPattern = /tota+l|summe|gesamt|\b(?:sum|suma|somme|all|alle)\b/i;
-const namesBin = ({ bin }: CountedRow): boolean => bin !== "" && !totalPattern.test(bin);
+/** Whether a row names a bin, and not a total. */
+export const namesBin = ({ bin = "" }: { readonly bin?: string }): boolean =>
+  bin !== "" && !totalPattern.test(bin);
 const sumOf = (rows: Rows): number => rows.reduce((sum, { quantity }) => sum + quantity, 0);
 const lastOfEachBin = (rows: Rows): Rows => [...new Map(rows.map((row) => [row.bin, row])).values()];
 const questionId = (rows: Rows): string => `rows-${rows[0]?.line}`;
@@ -43,6 +45,11 @@ function mayHaveSubtotal(rows: Rows): boolean {
   return false;
 }
 
+const hasOneMeaning = (rows: Rows): boolean =>
+  rows.length === 1 ||
+  sumOf(rows) === 0 ||
+  (lastOfEachBin(rows.filter(namesBin)).length === rows.length && !mayHaveSubtotal(rows));
+
 /** Drops each row that is the sum of the rows above it: of all, or of those since the last such row. */
 function withoutRunningTotals(rows: Rows): Rows {
   let [run, all] = [0, 0];
@@ -53,34 +60,43 @@ function withoutRunningTotals(rows: Rows): Rows {
   });
 }
 
-/** The answers that may hold for many groups. `units` returns undefined for a group that the answer does not fit. */
-const rules: readonly { value: string; label: string; units(rows: Rows): number | undefined }[] = [
+/**
+ * `units` returns undefined for a group that the answer does not fit. An answer that all groups share (`isShared`) fits
+ * only where it leaves no other doubt.
+ */
+const rules: readonly {
+  value: string;
+  label: string;
+  units(rows: Rows, isShared: boolean): number | undefined;
+}[] = [
   { value: "add", label: "Add all rows", units: sumOf },
   {
     value: "last",
     label: "A later row recounts the same bin",
-    units: (rows) => (lastOfEachBin(rows).length < rows.length ? sumOf(lastOfEachBin(rows)) : undefined),
+    units(rows, isShared) {
+      const last = lastOfEachBin(rows);
+      return last.length < rows.length && (!isShared || hasOneMeaning(last)) ? sumOf(last) : undefined;
+    },
   },
   {
     value: "parts",
     label: "One row is the total of the others",
-    units(rows) {
+    units(rows, isShared) {
       const half = sumOf(rows) / 2;
-      return rows.some(({ quantity }) => quantity === half) ? half : undefined;
+      // Among many items, some have a real bin that holds as much as their others.
+      return rows.some((row) => row.quantity === half && !(isShared && namesBin(row))) ? half : undefined;
     },
   },
 ];
 
 /** Returns the units that a group's rows mean, or undefined if the user must be asked. */
 export function countedUnits(rows: Rows, answers: Answers): number | undefined {
-  if (rows.length === 1 || sumOf(rows) === 0) return sumOf(rows);
-  if (lastOfEachBin(rows.filter(namesBin)).length === rows.length && !mayHaveSubtotal(rows))
-    return sumOf(rows);
+  if (hasOneMeaning(rows)) return sumOf(rows);
   const own = answers.get(questionId(rows));
   const lines = own?.split("+").map(Number);
   const chosen = rows.filter(({ line }) => lines?.includes(line));
   if (chosen.length === lines?.length) return sumOf(chosen);
-  return rules.find(({ value }) => value === (own ?? answers.get("rows")))?.units(rows);
+  return rules.find(({ value }) => value === (own ?? answers.get("rows")))?.units(rows, own === undefined);
 }
 
 function listSome<T>(all: readonly T[], separator: string, show: (one: T) => string): string {
@@ -94,7 +110,7 @@ const describeGroup = ({ about, rows }: CountedGroup): string =>
 /** Offers the rules that fit any group. A choice has a total only if it fits all. */
 function ruleChoices(id: string, groups: readonly CountedGroup[]): readonly Choice[] {
   return rules.flatMap(({ value, label, units }) => {
-    const fitting = groups.flatMap(({ rows }) => units(rows) ?? []);
+    const fitting = groups.flatMap(({ rows }) => units(rows, id === "rows") ?? []);
     const total = fitting.length === groups.length && { units: fitting.reduce((a, b) => a + b) };
     return fitting.length === 0 ? [] : { answer: `${id}=${value}`, label, ...total };
   });
