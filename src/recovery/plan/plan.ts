@@ -1,6 +1,6 @@
 /**
- * Decides what a start or a restore does, and what an operator may choose if a start is refused. Any history may be a
- * copy or a trial, and Bazaar cannot know. So each choice counts what it loses, and none is recommended.
+ * The plan: turns the survey's facts into what a start does, and into the operator's choices. Any history may be a test
+ * copy's, and Bazaar cannot know. So each choice counts what it loses, and none is recommended.
  */
 import { hash } from "node:crypto";
 
@@ -295,7 +295,7 @@ export function localSources({ disk, log }: Pick<Facts, "disk" | "log">): readon
 }
 
 /**
- * Counts what a market keeps and loses if it continues from `chosen`. Histories that have parted never meet again. So
+ * Counts what a market keeps and loses if it continues from `chosen`. Histories that have forked never meet again. So
  * a source adds the sales beyond the longest beginning that it shares with any source before it, or that `chosen` has
  * given up earlier.
  */

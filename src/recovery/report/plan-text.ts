@@ -1,4 +1,4 @@
-/** Puts a plan into words: the refusal of a start, and the report of `recover`. */
+/** The report before a choice: puts the plan into words, as the refusal of a start or as the output of `recover`. */
 import { present, unreachable } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -8,11 +8,10 @@ import {
   describeMissingSales,
   hasDefiniteMissingSales,
 } from "../../storage/archive/comparison/record-findings.ts";
-import { formatMarketList } from "../../storage/archive/reading/market-summary.ts";
+import { describeOrderCount, formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
 import {
   type Choice,
-  type Count,
   canContinue,
   type Facts,
   isDisputed,
@@ -159,11 +158,6 @@ const steps: Record<Plan["step"], string> = {
   refuse: "A start is refused.",
 };
 
-function describeCount(count: Count | undefined): string {
-  if (count === undefined || (!count.isExact && count.orders === 0)) return "an unknown number of orders";
-  return `${count.isExact ? "" : "at least "}${countWithNoun(count.orders, "order")}`;
-}
-
 const sourceName = (source: string): string =>
   ({ disk: "the database on this disk", log: "this market's own log" })[source] ?? source;
 
@@ -209,7 +203,7 @@ function describeChoice(choice: Choice, facts: Facts): string {
       (other) =>
         `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
     ),
-    `Keeps ${describeCount(keeps)}. Loses ${describeCount(loses)}${others}.${later}`,
+    `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
       ? [`Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`]
       : []),
@@ -239,14 +233,14 @@ export function reportText(survey: Survey, plan: Plan): string {
   const { reason, choices } = plan;
   const { facts, settled = [] } = survey;
   const holds = (source: "disk" | "log"): string =>
-    localSources(facts).includes(source) ? `; ${describeCount(facts.contents[source])}` : "";
+    localSources(facts).includes(source) ? `; ${describeOrderCount(facts.contents[source])}` : "";
   const sources = [
     `disk     ${states.disk[facts.disk]}${holds("disk")}`,
     `log      ${facts.log === "embedded" && facts.disk === "empty" ? "none on the disk" : states.log[facts.log]}${holds("log")}`,
     `archive  ${states.archive[facts.archive]}`,
     ...facts.histories
       .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
-      .map(({ location }) => `         ${location}  ${describeCount(facts.contents[location])}`),
+      .map(({ location }) => `         ${location}  ${describeOrderCount(facts.contents[location])}`),
   ];
   const previews = facts.log === "running" ? offerEarlierTime(facts) : [];
   const decision = [

@@ -1,6 +1,7 @@
 /**
- * Stores which archived sales the operator has given up, as values of `--ignore-archived`. They are kept where the log
- * is, so that an empty host finds them, and an earlier copy of the market does not.
+ * Stores which histories the operator has given up, for later surveys: `ID` for a whole history, or `ID@INDEX` up to a
+ * log index. They are kept where the log is, so that an empty host finds them, and an earlier copy of the market does
+ * not.
  */
 import { join } from "node:path";
 import { writeDurably } from "../../lib/files/durable-file.ts";

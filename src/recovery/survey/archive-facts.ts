@@ -1,4 +1,4 @@
-/** Finds the histories in the archive, and how each relates to the local data. */
+/** The survey of the archive: finds its histories, and whether each has changes that the local market lacks. */
 
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";

@@ -1,4 +1,4 @@
-/** Finds the names of an archive's markets. A start compares only those of one name, which a lost disk no longer tells. */
+/** Lists the names of an archive's markets. A survey covers one name, which may have been lost with the disk. */
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { readCurrentMetadata } from "../../storage/archive/reading/find-market.ts";
@@ -7,9 +7,8 @@ import { listWholeFolders } from "../../storage/archive/reading/market-summary.t
 /** Leaves out what cannot be read, which the comparison with the archive reports. */
 export async function listArchivedNames(location: string): Promise<readonly string[]> {
   const names = new Set<string>();
-  for (const { objects } of await listWholeFolders(openArchiveWithTimeout(location), location).catch(
-    () => [],
-  )) {
+  const folders = await listWholeFolders(openArchiveWithTimeout(location), location).catch(() => []);
+  for (const { objects } of folders) {
     const name = (await readCurrentMetadata(objects).catch(() => undefined))?.market;
     if (name !== undefined) names.add(name);
   }

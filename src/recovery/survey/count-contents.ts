@@ -1,4 +1,7 @@
-/** Counts the sales on the disk, in the log and in the archived histories, and how many any two have in common. */
+/**
+ * The last part of the survey, for `recover` only: replays each source, and counts its sales and how many of them any
+ * other source shares. From these numbers, the plan computes what each choice keeps and loses.
+ */
 
 import { join } from "node:path";
 import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
@@ -16,6 +19,7 @@ import {
   withNewestState,
   withScratchStore,
 } from "../../storage/archive/reading/newest-state.ts";
+import { areRelated } from "../../storage/archive/reading/related-histories.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import {
   type ArchiveRestoreOptions,
@@ -28,11 +32,12 @@ import { createFullDiskNotifier } from "../sources/restore-progress.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
 import { buildLogState } from "./log-state.ts";
 import { MarkList } from "./mark-list.ts";
-import { areRelated, readSourceOrigin, type SourceOrigin } from "./source-origin.ts";
+import { readSourceOrigin, type SourceOrigin } from "./source-origin.ts";
 import type { Survey } from "./survey.ts";
 
 type Say = (line: string) => void;
 type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
+type CountOptions = { readonly scratch: string; readonly untilMs: number | undefined; readonly say: Say };
 /** `changes` are all rows of the feed, whether they are sales or not. */
 type Kind = keyof Sales | "changes";
 
@@ -99,6 +104,8 @@ function compareSources(
   const givenUpBy = (name: string): SaleMarks[] =>
     marked.flatMap(([, { givenUp }]) => givenUp?.get(name) ?? []);
   return bySource((own, { marks, givenUp: _, ...details }) => {
+    const origin = origins.get(own)?.origin;
+    const isRelated = (other: typeof origin): boolean => !!origin && !!other && areRelated(origin, other);
     const common = (kind: Kind, all: readonly SaleMarks[]): number =>
       Math.max(0, ...all.map((other) => marks[kind].commonPrefixLength(other[kind])));
     const commonSales = (all: readonly SaleMarks[]): Sales => ({
@@ -110,7 +117,7 @@ function compareSources(
       shared: bySource((_, other) => commonSales([other.marks])),
       givenUpBy: bySource((name) => commonSales(givenUpBy(name))),
       exceeds: marked
-        .filter(([name]) => name !== own && areRelated(origins.get(own), origins.get(name)))
+        .filter(([name]) => name !== own && isRelated(origins.get(name)?.origin))
         // Any change may lie beyond damage.
         .filter(
           ([name, other]) =>
@@ -153,11 +160,7 @@ const markDatabase = async (scratch: string, database: ReadOnlyView | undefined)
 async function markHistory(
   location: string,
   origins: SourceOrigins,
-  {
-    scratch,
-    untilMs,
-    say,
-  }: { readonly scratch: string; readonly untilMs: number | undefined; readonly say: Say },
+  { scratch, untilMs, say }: CountOptions,
 ): Promise<MarkedSource> {
   const archive = await findArchivedMarket(location);
   const room = { scratch: replayDirectory(scratch), onFull: createFullDiskNotifier(scratch) };
@@ -172,13 +175,8 @@ async function markHistory(
     }
     const damagedMs = end.problem === undefined ? undefined : end.atMs;
     const lastIndex = lastArchivedIndex(archive.inventory);
-    return {
-      marks: await markSales(scratch, end, damagedMs),
-      untilMs: damagedMs,
-      lastIndex,
-      atUntil,
-      givenUp,
-    };
+    const marks = await markSales(scratch, end, damagedMs);
+    return { marks, untilMs: damagedMs, lastIndex, atUntil, givenUp };
   };
   const newest = archive.inventory.copies.at(-1);
   const small = newest && (await replayInMemory(archive, newest));

@@ -1,4 +1,4 @@
-/** Detects that all replicas of a market with an embedded log have lost their databases. Such a market would wait forever. */
+/** Surveys the databases of a market with an embedded log. If all are lost, a start would wait forever for a copy. */
 
 import { existsSync } from "node:fs";
 import {

@@ -1,4 +1,4 @@
-/** Opens the logs and databases of this host's replicas for reading, and checks that the logs continue the databases. */
+/** Opens the survey's local sources, this host's databases and logs, and checks that the logs continue the databases. */
 import { join } from "node:path";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { replicaId } from "../../lib/units.ts";

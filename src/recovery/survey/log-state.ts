@@ -1,7 +1,9 @@
-/** Builds the state at the log's end as a start would: from a database that the log continues, or else from the archive. */
+/** Makes the log readable as a source, by building the state at its end from a local database, or else from the archive. */
+
 import { mkdirSync } from "node:fs";
 import { present } from "../../lib/assert.ts";
 import { replicaId } from "../../lib/units.ts";
+import { originOf } from "../../processes/inspection/market-origin.ts";
 import type { ReplicaFiles } from "../../processes/inspection/replica-files.ts";
 import { listReplicaLogs } from "../../processes/inspection/replica-logs.ts";
 import { externalLogReader } from "../../processes/inspection/stored-log.ts";
@@ -12,7 +14,7 @@ import { copyStore } from "../../storage/sqlite/file/duplicate-store.ts";
 import { loadEarlierState } from "../sources/earlier-state.ts";
 import { createFullDiskNotifier, withProgress } from "../sources/restore-progress.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
-import { originOf, type Survey } from "./survey.ts";
+import type { Survey } from "./survey.ts";
 
 /** Returns the log, and the database with its state. That is built in `directory`, unless a replica has it already. */
 export async function buildLogState(

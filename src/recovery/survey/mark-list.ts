@@ -1,4 +1,7 @@
-/** A list of numbers with one for each change of a history. Full blocks go to files, so that its memory stays small. */
+/**
+ * Finds the fork of two histories. Each has a list with one number (a mark) that identifies each change, and the lists
+ * agree up to the fork. Full blocks go to files, so that a long history needs little memory.
+ */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

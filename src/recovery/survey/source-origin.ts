@@ -1,13 +1,14 @@
-/** Reads what a source of a recovery descends from, and which archived sales it has given up. */
+/** Reads, for the survey's counts, from which market a source descends, and which histories it has given up. */
+import { originOf } from "../../processes/inspection/market-origin.ts";
 import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "../../storage/archive/comparison/ignored.ts";
 import { listHistoriesAt, parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
-import { lastCommonPosition, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
+import { readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { indexOfMark } from "../../storage/archive/timelines/marks.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { isLocal } from "../plan/plan.ts";
-import { originOf, type Survey } from "./survey.ts";
+import type { Survey } from "./survey.ts";
 
 export interface SourceOrigin {
   readonly origin: MarketOrigin;
@@ -27,13 +28,9 @@ export async function readSourceOrigin(
   { start, cluster, ignored }: Survey,
 ): Promise<SourceOrigin | undefined> {
   if (isLocal(source)) {
-    const [origin, noted] = [
-      cluster && originOf(cluster),
-      await readAcceptedLosses(openArchiveNotes(start.data)),
-    ];
-    return (
-      origin && { origin, accepted: [...ignored, ...acceptedBy(origin, noted)], givenUpThrough: () => 0 }
-    );
+    if (cluster === undefined) return undefined;
+    const [origin, noted] = [originOf(cluster), await readAcceptedLosses(openArchiveNotes(start.data))];
+    return { origin, accepted: [...ignored, ...acceptedBy(origin, noted)], givenUpThrough: () => 0 };
   }
   const histories = await listHistoriesAt(parseTimelineLocation(source).folder);
   const folder = histories.find(({ location }) => location === source);
@@ -50,9 +47,3 @@ export async function readSourceOrigin(
     },
   };
 }
-
-/** Whether two sources are copies or restores of one market. */
-export const areRelated = (a: SourceOrigin | undefined, b: SourceOrigin | undefined): boolean =>
-  a !== undefined &&
-  b !== undefined &&
-  (a.origin.cluster === b.origin.cluster || lastCommonPosition(a.origin, b.origin) !== undefined);

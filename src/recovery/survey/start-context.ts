@@ -1,4 +1,4 @@
-/** The settings on which the decision about a start depends. */
+/** The settings of `up` or `recover` that every step of a recovery reads, such as where the sources are. */
 
 import type { Deployment } from "../../protocol/recovery-advice.ts";
 

@@ -1,4 +1,4 @@
-/** Gathers the facts about disk, log and archive from which plan.ts decides. It changes no market's state. */
+/** The survey, the first step of a recovery: gathers the facts about disk, log and archive. It changes no market's state. */
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -39,13 +39,8 @@ async function gatherBasicFacts(start: StartContext, inquiry: Inquiry): Promise<
     log = record.replacedBy === undefined ? "stopped" : "sealed";
     if (isOtherMarketsLog(record, cluster.file.cluster)) disk = "other-market";
   }
-  const settings = {
-    joins,
-    mayCreate: !joins || hasCreator,
-    autoRestores,
-    untilMs: start.untilMs,
-    undo: start.undo,
-  };
+  const { untilMs, undo } = start;
+  const settings = { joins, mayCreate: !joins || hasCreator, autoRestores, untilMs, undo };
   const facts: Facts = { disk, log, archive: "none", histories: [], contents: {}, ...settings };
   return { start, cluster, facts, record, losses, ignored, findings: [], earlier: [] };
 }

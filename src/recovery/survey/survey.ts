@@ -1,10 +1,9 @@
-/** What gathering the facts is asked, and what it returns. */
+/** The input and the result of the survey (survey-sources.ts). The later steps of a recovery work from that result. */
 import type { OpenedCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { LogRecord } from "../../replication/external/port/engine.ts";
 import type { ComparisonFinding } from "../../storage/archive/comparison/compare-archive.ts";
 import type { MarketSummary } from "../../storage/archive/reading/market-summary.ts";
 import type { DatabaseLoss } from "../../storage/backup/lost-database.ts";
-import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import type { Facts } from "../plan/plan.ts";
 import type { StartContext } from "./start-context.ts";
 
@@ -37,12 +36,3 @@ export interface Survey {
   /** The name of the replica that has the newest database. */
   readonly newestReplica?: string | undefined;
 }
-
-export const originOf = ({ file, secret }: OpenedCluster): MarketOrigin => ({
-  begun: new Date().toISOString(),
-  market: file.market.name,
-  cluster: file.cluster,
-  replicas: file.orders,
-  secret,
-  restorations: file.restorations ?? [],
-});

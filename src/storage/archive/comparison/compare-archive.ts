@@ -1,7 +1,7 @@
 /**
- * Finds orders that are in the archive but missing from this host's data, unless an operator has agreed to lose them.
- * `up` runs this before every start, and the archive's maintenance repeats it while the market runs. The caller records
- * the findings.
+ * Compares each history in the archive with this host's data, except as far as the operator has given it up. It first
+ * examines the market's own folder, where copies of the data fork, and then the folders of restores and other markets.
+ * `up` runs this before every start, and the archive's maintenance repeats it. record-findings.ts stores the results.
  */
 import { present } from "../../../lib/assert.ts";
 import { restoredAtMs } from "../../backup/restored-state.ts";
@@ -39,7 +39,7 @@ export interface ComparisonContext {
   readonly storage: ObjectStorage;
   readonly location: string;
   readonly notes: MarketObjects;
-  /** The values of the flag `--ignore-archived`: the archived markets whose orders the operator has agreed to lose. */
+  /** The values of the flag `--ignore-archived`: the archived markets whose orders the operator has given up. */
   readonly ignored: readonly string[];
   /** The market's name. */
   readonly name: string;
@@ -61,12 +61,12 @@ export interface ComparisonFinding extends ComparedLocation {
    */
   readonly end?: number;
   /**
-   * The operator has agreed to lose the orders in this archive folder up to this log index. Absent if the host has
-   * already recorded that agreement.
+   * The operator has given up the orders in this archive folder up to this log index. Absent if the host has
+   * already recorded that decision.
    */
   readonly accepted?: number;
   /**
-   * Whether the history in the local data has diverged from the history in the market's own archive folder. Absent if
+   * Whether the history in the local data has forked from the history in the market's own archive folder. Absent if
    * that was not examined.
    */
   readonly isForked?: boolean;
@@ -111,11 +111,8 @@ export async function compareArchive(comparison: ComparisonContext): Promise<rea
   const findings = await examineOwnFolder(comparison, whole, data).catch(
     onArchiveFailure((error) => [toFinding(whole, "own", uncheckedOutcome(error))]),
   );
-  const others = await examineOtherFolders(comparison, {
-    ...whole,
-    ...findings[0],
-    location: whole.location,
-  });
+  const own = { ...whole, ...findings[0], location: whole.location };
+  const others = await examineOtherFolders(comparison, own);
   // If the whole archive is unreachable, report that once, and omit the same finding for the market's own folder.
   const isUnreachable = [findings, others].every(([first]) => first?.verdict.kind === "unchecked");
   return isUnreachable ? others : [...findings, ...others];
@@ -125,14 +122,14 @@ function toFinding(folder: MarketFolder, of: "own" | "other", outcome: Compariso
   return { ...folder, of, ...(of === "other" && { acceptWhole: folder.id }), ...outcome };
 }
 
-/** The losses that the operator has accepted earlier, each as `ID@INDEX`. */
+/** The histories that the operator has given up earlier, each as `ID@INDEX`. */
 async function readAccepted(
   { notes, data }: ComparisonContext,
   own: OwnHistory | undefined,
 ): Promise<string[]> {
   const accepted = maxPerKey([
     await readAcceptedLosses(notes),
-    // What the closest history gave up after it parted from this log is not given up here.
+    // What the closest history gave up after it forked from this log is not given up here.
     own && !own.isForked ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
     ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
   ]);
@@ -174,16 +171,10 @@ async function examineOwnFolder(
   const accepted = siblings.length > 0 ? await readAccepted(comparison, { ...own, ...outcome }) : [];
   const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
   const candidates = outcome.isForked ? histories : siblings;
-  for (const sibling of siblings)
-    findings.push(
-      toFinding(
-        sibling,
-        "other",
-        await examineSibling(agreed, sibling, own, data, candidates).catch(
-          onArchiveFailure(uncheckedOutcome),
-        ),
-      ),
-    );
+  for (const sibling of siblings) {
+    const examined = examineSibling(agreed, sibling, own, data, candidates);
+    findings.push(toFinding(sibling, "other", await examined.catch(onArchiveFailure(uncheckedOutcome))));
+  }
   return findings;
 }
 
@@ -198,7 +189,7 @@ async function examineOwnHistory(
   const found = end === 0 ? "contained" : await compareReplicaLogs(listed, data);
   if (found === "contained") return { verdict: nothingMissingVerdict, isForked: false };
   const isForked = found === "forked";
-  // A known divergence must be reported even if the archive now fails.
+  // A known fork must be reported even if the archive now fails.
   const shared = isForked
     ? await closestToLogs([folder], data.replicas).catch(onArchiveFailure(() => undefined))
     : undefined;
@@ -216,7 +207,7 @@ async function examineOwnHistory(
   return { ...outcome, end, acceptWhole };
 }
 
-/** Counts what another history of this market has sold since it parted from the local one. */
+/** Counts what another history of this market has sold since it forked from the local one. */
 async function examineSibling(
   comparison: ComparisonContext,
   folder: MarketFolder,
@@ -282,7 +273,7 @@ async function examineOtherFolders(
 }
 
 /**
- * Checks another market's archive folder for orders that the local data lacks. The operator has already agreed to lose
+ * Checks another market's archive folder for orders that the local data lacks. The operator has already given up
  * the orders that `agreed` names.
  */
 async function examineOtherFolder(

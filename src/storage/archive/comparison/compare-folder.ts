@@ -15,7 +15,7 @@ import { listSegments } from "../objects/segment.ts";
 import { mayHaveSold, summarizeIfNameMatches } from "../reading/earlier-markets.ts";
 import { type MarketFolder, type MarketSummary, summarizeMarket } from "../reading/market-summary.ts";
 import { maxPerKey } from "../reading/position-ranges.ts";
-import { lastCommonPosition, readArchivedOrigin } from "../reading/related-histories.ts";
+import { areRelated, lastCommonPosition, readArchivedOrigin } from "../reading/related-histories.ts";
 import { type ArchivedMarket, noFullCopyReason } from "../reading/replay.ts";
 import { readAcceptedLosses } from "../shipping/accepted.ts";
 import { compareLogWithArchive, type LogComparison } from "./compare-log.ts";
@@ -93,7 +93,7 @@ export async function compareReplicaLogs(
   for (const { readLog, database } of replicas) {
     const found = await compareLogWithArchive(end, readLog);
     if (found === "contained") return found;
-    // A shorter log has not necessarily diverged from the archive. It may have lost entries to damage after the
+    // A shorter log has not necessarily forked from the archive. It may have lost entries to damage after the
     // replica's database applied them.
     if (found === "unknown" || (found === "ahead" && (database?.index ?? 0) >= lastArchivedIndex(end)))
       isForked = false;
@@ -103,7 +103,7 @@ export async function compareReplicaLogs(
 
 /**
  * Compares the local data with a history in this market's folder. Use it when no replica's log contains the last
- * archived entry. `isForked` is true if the local and the archived history are already known to have diverged.
+ * archived entry. `isForked` is true if the local and the archived history are already known to have forked.
  * With a `sharedIndex` above 0, the sales can be counted without a database.
  */
 export async function compareOwnFolder(
@@ -119,7 +119,7 @@ export async function compareOwnFolder(
   });
   try {
     const stopped = await data.ifStopped();
-    // No divergence is known, and this host has no complete history to compare with the archive. So report nothing.
+    // No fork is known, and this host has no complete history to compare with the archive. So report nothing.
     if (!isForked && !stopped?.history?.isComplete) return { verdict: nothingMissingVerdict, isForked };
     const after = Math.max(sharedIndex, acceptedIndex);
     if (stopped?.history === undefined && after === 0)
@@ -159,17 +159,9 @@ export async function isSeparateShop(
   isAccepted: boolean,
 ): Promise<boolean> {
   const other = await readArchivedOrigin(objects);
-  if (
-    other === undefined ||
-    other.cluster === origin.cluster ||
-    lastCommonPosition(origin, other) !== undefined
-  )
-    return false;
-  const accepted = [
-    await readAcceptedLosses(objects),
-    ...other.restorations.map((each) => each.accepted ?? {}),
-  ];
-  return isAccepted || origin.cluster in maxPerKey(accepted);
+  if (other === undefined || areRelated(origin, other)) return false;
+  const byRestores = other.restorations.map(({ accepted = {} }) => accepted);
+  return origin.cluster in maxPerKey([await readAcceptedLosses(objects), ...byRestores]) || isAccepted;
 }
 
 /**

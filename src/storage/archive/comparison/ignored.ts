@@ -1,6 +1,7 @@
 /**
- * Interprets the values of `up --ignore-archived`. `ID` excludes an archived market from the check for missing sales,
- * and `ID@INDEX` excludes only its log up to that index.
+ * Finds out how far the operator has given up a history. `up --ignore-archived` and the stored choices have one
+ * notation: `ID` gives up a whole history, and `ID@INDEX` its log up to that index. An id is a market's, or a mark
+ * (timelines/marks.ts).
  */
 import type { MarketFolder } from "../reading/market-summary.ts";
 

@@ -1,4 +1,4 @@
-/** Finds the log index up to which an archived history agrees with a stored log, or with another archived history. */
+/** Finds a fork: the log index up to which an archived history agrees with a stored log, or with another history. */
 import { present } from "../../../lib/assert.ts";
 import type { LogEntry } from "../../../replication/log/port.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
@@ -27,7 +27,7 @@ async function readEntry(readLog: ReadStoredLog, index: number): Promise<LogEntr
   return found;
 }
 
-/** `objects` must have one history. Histories that have parted never agree again, so this is a binary search. */
+/** `objects` must have one history. Histories that have forked never agree again, so this is a binary search. */
 async function findSharedHistory(objects: MarketObjects, readLog: ReadStoredLog): Promise<SharedHistory> {
   const base = await readLog(0, () => false);
   const segments = await listSegments(objects, base.index + 1);
@@ -67,7 +67,7 @@ export async function closestToLogs<History extends { readonly objects: MarketOb
   );
 }
 
-/** The last index at which two timelines are known to agree, or 0. They may part within a segment. */
+/** The last index at which two timelines are known to agree, or 0. They may fork within a segment. */
 export async function lastCommonIndex(a: Timeline, b: Timeline): Promise<number> {
   let common = 0;
   for (const mark of a.marks) if (b.marks.has(mark)) common = Math.max(common, indexOfMark(mark));

@@ -4,7 +4,7 @@
  */
 
 import { carriedKinds } from "../../../app/carried-changes.ts";
-import { type JournalChange, schema } from "../../../app/schema.ts";
+import { type Command, type JournalChange, schema } from "../../../app/schema.ts";
 import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 
 /**
@@ -36,3 +36,10 @@ export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
       change.key?.id === restoreActor.key.id &&
       change.key.name === restoreActor.key.name,
   );
+
+/** The commands that front-ends submit without a request. */
+const routineKinds: readonly string[] = ["start-access", "report-webhooks", "open-session", "acknowledge"];
+
+/** Whether a client or an operator has asked for this command. An idle market has no such commands. */
+export const isRequest = (command: Command): boolean =>
+  schema.kindOf(command).from !== "leader" && !routineKinds.includes(command.kind);

@@ -162,7 +162,7 @@ async function countOrders(
 export const byLastWriteDescending = (a: MarketSummary, b: MarketSummary): number =>
   (b.lastMs ?? 0) - (a.lastMs ?? 0);
 
-export function describeOrderCount({ orders, isExact, hasHolds }: MarketSummary): string {
+export function describeOrderCount({ orders = 0, isExact, hasHolds }: Partial<MarketSummary> = {}): string {
   if (!isExact)
     return orders === 0 ? "an unknown number of orders" : `at least ${countWithNoun(orders, "order")}`;
   return `${countWithNoun(orders, "order")}${hasHolds ? " and open holds" : ""}`;

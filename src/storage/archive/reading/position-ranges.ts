@@ -1,6 +1,6 @@
 /**
- * Tracks which changes of related markets were already handled when this market was restored from backups, so that no
- * later restore applies them again.
+ * Tracks, as ranges of positions, which changes of given-up histories a market's restores have already carried over or
+ * dropped, so that no later restore carries them over again.
  */
 import type { PositionRanges, Restoration } from "../../../protocol/restoration.ts";
 
