@@ -79,10 +79,10 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
         next: undefined,
       });
       assert.deepEqual((await exported()).replace(/,20\S+?Z,/g, ",,").split("\r\n"), [
-        "order_number,at,customer,line,item,sku,quantity,location,parts,fully_refunded,tracking,metadata.address,metadata.note,other_metadata",
-        `0,,ann,0,LP,LP-1,2,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
-        `0,,ann,2,Set,,1,default,2 x LP (default),,,"1 High St\nYork",'=1+1,`,
-        "1,,,0,LP,LP-1,1,default,1 x LP (default),yes,,,,",
+        "order_number,at,customer,line,item,sku,quantity,location,parts,fully_refunded,tracking,metadata.address,metadata.note,other_metadata,unpaid",
+        `0,,ann,0,LP,LP-1,2,default,2 x LP (default),,,"1 High St\nYork",'=1+1,,`,
+        `0,,ann,2,Set,,1,default,2 x LP (default),,,"1 High St\nYork",'=1+1,,`,
+        "1,,,0,LP,LP-1,1,default,1 x LP (default),yes,,,,,",
         "",
       ]);
     },

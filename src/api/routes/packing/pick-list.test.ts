@@ -114,7 +114,7 @@ for (const location of ["north", undefined])
 test("the filled-in export of two lines at two locations is accepted, once", async (t) => {
   const { cross, shelves, upload, download } = await teaShop(t);
   await cross({ Tea: 1, Tin: 1 });
-  const filled = (await download("/orders?format=csv&shipping=true")).replace(/,,(?=\r?\n)/g, ",DHL 1,");
+  const filled = (await download("/orders?format=csv&shipping=true")).replace(/,,(?=,\r?\n)/g, ",DHL 1,");
   assert.partialDeepStrictEqual(await upload("/to-ship/import", filled), { data: { shipped: 1 } });
   assert.partialDeepStrictEqual(await upload("/to-ship/import", filled), { data: { unchanged: 1 } });
   assert.deepEqual([await shelves("Tea"), await shelves("Tin")], [[0, 0], [0]]);
@@ -202,7 +202,7 @@ test("under rules 10, `from` applies to downloads, and a parcel leaves from one 
 });
 
 /** Fills in the tracking column of an export for labels. */
-const withTracking = (table: string, text: string): string => table.replace(/,,(?=\r?\n)/g, `,${text},`);
+const withTracking = (table: string, text: string): string => table.replace(/,,(?=,\r?\n)/g, `,${text},`);
 const exportAt = "/orders?format=csv&shipping=true&location=";
 
 test("a table without locations ships from the shelves of the pick list", async (t) => {

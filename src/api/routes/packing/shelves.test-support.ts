@@ -236,12 +236,12 @@ export class Shelves {
     const [header, ...rows] = text.trimEnd().split(/\r?\n/);
     const filled = rows.map((row) => {
       const order = chosen.find(({ number }) => number === Number.parseInt(row, 10));
-      return order ? row.replace(/,,$/, `,T${this.#orders.get(order.number)?.parcels},`) : row;
+      return order ? row.replace(/,,(?=,$)/, `,T${this.#orders.get(order.number)?.parcels},`) : row;
     });
     for (const { number, parts, parcel } of chosen) this.#pack(number, parcel?.parts ?? parts);
     const table = [header, ...filled].join("\n");
     await this.#import(table, chosen.length);
-    if (query) await this.#importCorrected(table.replaceAll(/,(T\d+),$/gm, ",$1 corrected,"), query);
+    if (query) await this.#importCorrected(table.replaceAll(/,(T\d+),(?=,$)/gm, ",$1 corrected,"), query);
   }
 
   /**

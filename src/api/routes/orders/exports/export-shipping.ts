@@ -10,12 +10,13 @@ import { metadataForApi } from "../../../../market/values/metadata.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
 import { byteOrderMark, type CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
 import type { OrderConditions } from "../reading/order-conditions.ts";
+import { readUnpaidMark } from "../reading/read-unpaid.ts";
 import { parcelAtLocation } from "../shipping/parcel-at-location.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../shipping/unshipped-orders.ts";
 
 /**
  * Limits on metadata keys, since buyers can invent any number of them. `counted` is how many distinct keys are tallied.
- * `columns` is how many of the most frequent keys get their own column. The others share the last column, as JSON.
+ * `columns` is how many of the most frequent keys get their own column. The others share one column, as JSON.
  */
 const metadataKeysMax = { columns: 100, counted: 100_000 };
 
@@ -49,6 +50,7 @@ async function findFrequentMetadataKeys(
 function shippingRows(
   order: PackingOrder,
   stored: OrderState,
+  unpaid: string,
   items: ReadonlyMap<number, ItemRow>,
   keys: readonly string[],
   packedAt: string | undefined,
@@ -70,6 +72,7 @@ function shippingRows(
       "",
       ...values,
       others,
+      unpaid,
     ]);
   });
 }
@@ -83,14 +86,17 @@ export async function* exportShipping(
   const location = await readLocationName(reads, named);
   const keys = await findFrequentMetadataKeys(reads, conditions);
   yield byteOrderMark +
-    formatCsvLine([...shippingHeadings, ...keys.map((key) => `metadata.${key}`), "other_metadata"]);
+    formatCsvLine([...shippingHeadings, ...keys.map((key) => `metadata.${key}`), "other_metadata", "unpaid"]);
   const picker = new StockPicker(reads);
   for await (const states of readUnshippedOrders(reads, conditions)) {
     const { orders, items } = await picker.pick(states);
-    yield orders
-      .flatMap((order, i) =>
-        shippingRows(order, states[i] as OrderState, items, keys, location, formatCsvLine),
-      )
-      .join("");
+    const rows: string[] = [];
+    for (const [i, order] of orders.entries()) {
+      const state = states[i] as OrderState;
+      const mark = await readUnpaidMark(reads, state);
+      const unpaid = mark.unpaid ? "yes" : mark.unpaidUnknown ? "unknown" : "";
+      rows.push(...shippingRows(order, state, unpaid, items, keys, location, formatCsvLine));
+    }
+    yield rows.join("");
   }
 }

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../../../scripts/test-seed.ts";
+import { BazaarClient } from "../../../../client/client.ts";
 import { byDepth } from "../../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
 import { bodyWithLines, shopFor } from "../../../../processes/frontend/testing/shop.test-support.ts";
@@ -186,4 +187,17 @@ test("under rules that cannot record a payment, nothing is unpaid", async (t) =>
   const { buy, reported } = await openShop(t, { rules: 12 });
   await buy({ Cup: 1 });
   assert.deepEqual(await reported(), [0, 0, 0]);
+});
+
+test("the shipping export marks unpaid orders, and still imports as a tracking table", async (t) => {
+  const { world, buy, state, exchange, column } = await openShop(t);
+  const client = new BazaarClient({ url: world.url });
+  t.after(() => client.close());
+  for (const Teapot of [1, 2]) await buy({ Teapot });
+  await exchange(1, "Vase");
+  for (const order of [0, 2]) await state(order, "unpaid");
+  assert.deepEqual(await column("&shipping=true"), ["yes", "", "unknown"]);
+  const table = await (await fetch(`${world.url}/orders?format=csv&shipping=true`)).text();
+  const filled = table.replace(/^(\d+)(.*\),,)/gm, "$1$2DHL $1");
+  assert.partialDeepStrictEqual(await client.importParcels(filled), { shipped: 3 });
 });
