@@ -3,7 +3,12 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { paidAmountsSince } from "../../src/market/versions.ts";
 import { adviceFor, balanceSentence, unpaidOf } from "../../src/ui/office/money-needs.ts";
-import { planRemedy, remedyCaution, remedySender } from "../../src/ui/office/money-remedies.ts";
+import {
+  planRemedy,
+  remedyCaution,
+  remedySender,
+  reviewPayment,
+} from "../../src/ui/office/money-remedies.ts";
 import type { SendRequest } from "../../src/ui/office/office.ts";
 import { money, ObedientStaff } from "./obedient-staff.ts";
 import { openShop, TruePurchase, type Way } from "./true-books.ts";
@@ -311,4 +316,36 @@ test("a cancelled order whose payment was removed sends staff to that payment", 
   await truth.refund("cancel");
   await shop.ok(`POST /orders/${truth.number}/payment`, { paid: "unpaid" });
   assert.match(await told(), /former payment, then settle by hand\. \[Settle by hand\]$/);
+});
+
+test("a payment's review names the maximum, and the payment that it is added to", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "unpaid");
+  const review = async (amountMinor: number) => reviewPayment(amountMinor, await staff.page(), money);
+  await assert.rejects(review(6_401), /At most €6400 .* give €1 back/);
+  await truth.refund(1_000);
+  assert.equal(await review(6_400), undefined);
+  await staff.press({ kind: "record-payment", paid: "elsewhere", amountMinor: 2_000 });
+  await assert.rejects(review(4_401), /At most €4400 /);
+  assert.equal(await review(4_400), "This is added to the €2000 already recorded, which makes €6400.");
+});
+
+test("the instruction to pay names the order", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "cash");
+  await truth.refund(2_000);
+  const { message } = await staff.press({ kind: "pay-another-way" });
+  assert.match(message, new RegExp(`Now pay €2000 for order #${truth.number} `));
+});
+
+test("staff are not told to refund what is missing of nothing", () => {
+  const sentence = balanceSentence({ balance: { owedBy: "unknown", providerRefundsMinor: 0 } }, money);
+  assert.match(sentence, /^Your provider should have refunded nothing\./);
+  assert.doesNotMatch(sentence, /missing/);
+});
+
+test("an amount that older rules cannot record is refused with the advice to upgrade", async (t) => {
+  const { staff } = await teapotOrder(t, "unpaid", paidAmountsSince - 1);
+  await assert.rejects(
+    staff.press({ kind: "record-payment", paid: "elsewhere", amountMinor: 1 }),
+    /once the upgrade of Bazaar is finished/,
+  );
 });

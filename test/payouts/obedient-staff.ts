@@ -25,6 +25,10 @@ function amountAfter(words: string, text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
+/** What a text says that the provider should have refunded in all. */
+const refundsDue = (words: string, text: string): number | undefined =>
+  text.includes("should have refunded nothing") ? 0 : amountAfter(words, text);
+
 /** What the buyer does, where the advice leaves that open. */
 export interface Buyer {
   readonly pays: "card" | "cash" | "a part by card" | "a part in cash" | "nothing";
@@ -82,7 +86,7 @@ export class ObedientStaff {
 
   /** Brings the provider's refunds to the total that a text names, if any. */
   #matchRefunds(text: string): void {
-    const missing = (amountAfter("total|if it was paid,", text) ?? this.refunded) - this.refunded;
+    const missing = (refundsDue("total|if it was paid,", text) ?? this.refunded) - this.refunded;
     if (missing < 0 && text.includes("collect the excess")) this.truth.owed -= missing;
     else assert.equal(this.truth.refundInDashboard(missing), missing, "the dashboard can refund it");
     if (missing > 0) this.done.add("dashboard");
@@ -104,7 +108,7 @@ export class ObedientStaff {
   /** Follows the balance's sentence, which ends each dialog. */
   async readBalance(hasProgram: boolean): Promise<void> {
     const sentence = balanceSentence(await this.purchase(), money);
-    if (this.refunded > (amountAfter("total", sentence) ?? this.refunded)) await this.#settle(sentence);
+    if (this.refunded > (refundsDue("total", sentence) ?? this.refunded)) await this.#settle(sentence);
     else if (!(hasProgram && sentence.includes("only if no payout program runs")))
       this.#matchRefunds(sentence);
   }

@@ -57,12 +57,14 @@ const withFormLabels = (message: string): string =>
     .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")
     .replace('units with "restock": false', "units with the choice “no: write them off”")
     .replace('"restock": false', "“Write the units off”")
-    .replace(/ Leave "amountMinor" out[^.]*\./, "")
     .replace(/"location" (that has them, and) "refundMinor":/, "“Restock” location $1 “Refund amount”")
     .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => formLabelsByField[name] ?? name)
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
 
 export function userFacingErrorMessage({ reason = "", message }: ApiError): string {
+  // This refusal has the reason of a busy market, but lasts until the upgrade is finished.
+  if (reason === "unavailable" && message.startsWith("The market does not support"))
+    return "This is possible only once the upgrade of Bazaar is finished. Nothing was saved, so try again then.";
   const [first = "", ...others] = withFormLabels(message).split(/(?<=[.?]) (?=[A-Z`])/);
   return (
     messagesByReason[reason] ??

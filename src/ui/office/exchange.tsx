@@ -102,7 +102,12 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
         const isUnpaid = difference > 0 && values.paid === "unpaid";
         const owed = await stateNewPayment(office, placed, isUnpaid ? "unpaid" : undefined);
         go(`/orders/${placed.number}`);
-        return `Exchanged for order #${placed.number}. ${owed}`;
+        // The balance counts a difference in cash as paid already.
+        const handOver =
+          body.paidElsewhere && difference < 0
+            ? ` Pay the customer ${money(-difference)} yourself, unless you already have.`
+            : "";
+        return `Exchanged for order #${placed.number}.${handOver} ${handOver && owed ? `Afterwards: ${owed}` : owed}`;
       },
     };
   };

@@ -56,8 +56,12 @@ export function unpaidOf({ payments = [] }: Purchase, order: number): number | "
 
 const refundWhatIsMissing = "refund what is missing only if no payout program runs.";
 
+export const noRefundsDue =
+  "Your provider should have refunded nothing. If it has made a refund, collect the excess";
+
 function withProviderRefunds(sentence: string, balance: Purchase["balance"], money: Money): string {
   if (balance?.providerRefundsMinor === undefined) return sentence;
+  if (balance.providerRefundsMinor === 0) return `${sentence} ${noRefundsDue} and settle by hand.`.trim();
   return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; ${refundWhatIsMissing} If they total more, collect the excess and settle by hand.`.trim();
 }
 

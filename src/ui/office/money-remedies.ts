@@ -5,11 +5,12 @@
 import { present, unreachable } from "../../lib/assert.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
 import { formatDateTime } from "./days.ts";
-import { type RemedyKind, standingRefunds, transferProblem } from "./money-needs.ts";
+import { noRefundsDue, type RemedyKind, standingRefunds, transferProblem } from "./money-needs.ts";
 import { type Api, type Office, type Order, RequestRefusedError, type SendRequest } from "./office.ts";
 import { netPayment } from "./refund-preview.ts";
 
 type Purchase = Api["Purchase"];
+type Payment = NonNullable<Purchase["payments"]>[number];
 
 interface NewPayment {
   readonly kind: "record-payment";
@@ -62,9 +63,48 @@ const planned = (requests: readonly Change[], message: string) =>
 export const proposedPayment = ({ payments = [] }: Purchase): number =>
   sum(payments.map(({ unpaidMinor = 0 }) => unpaidMinor));
 
+const openPayments = ({ payments = [] }: Purchase): readonly Payment[] =>
+  payments.filter(({ unpaidMinor }) => unpaidMinor);
+
+const paidSoFar = ({ paid, amountMinor }: Payment): number => (paid === "unpaid" ? 0 : amountMinor);
+
+export const chargeOf = (order: Order): number =>
+  order.exchange?.differenceMinor ?? order.grandTotalMinor ?? order.totalMinor;
+
+/** Throws if staff have entered more than the market would record. */
+export function checkPaymentAmount(amountMinor: number, maxMinor: number, money: Office["money"]): void {
+  if (amountMinor > maxMinor)
+    throw new Error(
+      `At most ${money(maxMinor)} can be recorded, because payments cannot exceed what was charged. If the buyer did pay ${money(amountMinor)}, give ${money(amountMinor - maxMinor)} back, and record no refund for that.`,
+    );
+}
+
+/**
+ * Throws if a further payment is too high, and otherwise says what it is added to, if anything. It may exceed what is
+ * open, because a buyer may pay the whole charge in spite of a refund.
+ */
+export function reviewPayment(
+  amountMinor: number,
+  { purchase, orders }: ShownPurchase,
+  money: Office["money"],
+): string | undefined {
+  const open = openPayments(purchase);
+  const newest = present(open.at(-1), "an open order");
+  const order = present(
+    orders.find(({ number }) => number === newest.order),
+    "an order of the purchase",
+  );
+  const olderMinor = proposedPayment(purchase) - (newest.unpaidMinor ?? 0);
+  checkPaymentAmount(amountMinor, olderMinor + chargeOf(order) - paidSoFar(newest), money);
+  const earlierMinor = sum(open.map(paidSoFar));
+  return earlierMinor > 0
+    ? `This is added to the ${money(earlierMinor)} already recorded, which makes ${money(earlierMinor + amountMinor)}.`
+    : undefined;
+}
+
 /** Spreads one payment over the open orders, oldest first. The newest gets all that remains. */
 function planPayment({ paid, reference, amountMinor }: NewPayment, purchase: Purchase): RemedyPlan<Change> {
-  const open = (purchase.payments ?? []).filter(({ unpaidMinor }) => unpaidMinor);
+  const open = openPayments(purchase);
   const changes: Change[] = [];
   let restMinor = amountMinor ?? proposedPayment(purchase);
   for (const payment of open) {
@@ -72,7 +112,7 @@ function planPayment({ paid, reference, amountMinor }: NewPayment, purchase: Pur
     const partMinor = payment === open.at(-1) ? restMinor : Math.min(restMinor, unpaidMinor);
     if (partMinor === 0) break;
     restMinor -= partMinor;
-    const earlierMinor = payment.paid === "unpaid" ? 0 : payment.amountMinor;
+    const earlierMinor = paidSoFar(payment);
     if (earlierMinor > 0 && (paid !== "elsewhere" || payment.paid !== "elsewhere"))
       return refused(
         `#${order} already has a payment, and a second can be added only if both are cash or bank transfers. Collect all that is open, then settle by hand.`,
@@ -186,7 +226,10 @@ function planChanges(choice: RemedyChoice, shown: ShownPurchase, money: Office["
       const [marks, debt] = [marksFor(debtMinor, shown), money(debtMinor)];
       // Staff pay last, because until the debt is recorded as paid, a program may pay it too.
       return marks
-        ? planned(marks, `It is recorded. Now pay ${debt} in cash or by bank transfer.`)
+        ? planned(
+            marks,
+            `It is recorded. Now pay ${debt} for order #${purchase.orders.join(", #")} in cash or by bank transfer.`,
+          )
         : refused(
             `No whole refund matches this debt, so none can be marked. Settle by hand, then pay ${debt}.`,
           );
@@ -215,6 +258,7 @@ export function planRemedy(choice: RemedyChoice, shown: ShownPurchase, money: Of
   if (plan.kind === "refused") {
     const dueMinor = shown.purchase.balance?.providerRefundsMinor;
     if (dueMinor === undefined) return plan;
+    if (dueMinor === 0) return refused(`${plan.message} ${noRefundsDue}.`);
     return refused(
       `${plan.message} No program pays after that, so also see to it that refunds at your provider total ${money(dueMinor)}.`,
     );

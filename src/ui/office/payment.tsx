@@ -5,8 +5,8 @@ import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { adviceFor, balanceSentence } from "./money-needs.ts";
-import { remedyCaution } from "./money-remedies.ts";
+import { adviceFor, balanceSentence, unpaidOf } from "./money-needs.ts";
+import { chargeOf, checkPaymentAmount, remedyCaution } from "./money-remedies.ts";
 import {
   type Api,
   hasConnectorRules,
@@ -133,9 +133,10 @@ export function PaymentDialog({
   const { money, request, caller } = office;
   const payment = purchase.payments?.find((each) => each.order === order.number);
   if (payment === undefined || !hasConnectorRules(office)) return false;
-  const chargedMinor = order.exchange?.differenceMinor ?? order.grandTotalMinor ?? order.totalMinor;
+  const chargedMinor = chargeOf(order);
   const review = async ({ paid, reference, amount, ...values }: FormValues): Promise<PreparedChange> => {
     const amountMinor = amount ? parseAmountField("payment", amount, caller.decimals) : chargedMinor;
+    checkPaymentAmount(amountMinor, chargedMinor, money);
     const mayPayOut =
       (!!purchase.payableMinor || chargedMinor < 0) &&
       !purchase.settledByHand &&
@@ -194,7 +195,7 @@ export function SettleByHandDialog(
       version,
       ...noteFromForm(values),
     });
-    return `The money is settled by hand.${refusal ? ` The advice was: ${refusal}` : ""}`;
+    return `The money of order #${orders.join(", #")} is settled by hand.${refusal ? ` The advice was: ${refusal}` : ""}`;
   };
   return (
     hasConnectorRules(office) && (
@@ -212,8 +213,12 @@ export function SettleByHandDialog(
         <p>
           This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
           <strong>Your shop's program will never pay out for this purchase again</strong>, so you must pay
-          later refunds yourself. This cannot be undone. It changes no report, so first record a refund for
-          any money that the buyer keeps.
+          later refunds yourself. This cannot be undone.{" "}
+        </p>
+        <p>
+          Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
+          for any money that the buyer keeps. What you then pay or collect is in no export, so enter it in
+          your own books.
         </p>
         <NoteField />
       </DialogButton>
@@ -237,7 +242,10 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
     </div>
   );
   const ways = payments.map(({ order: number, amountMinor, paid }) => {
-    const way = wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid];
+    const way =
+      paid === "unpaid" && unpaidOf(purchase, number) === 0
+        ? "no payment is recorded or due"
+        : wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid];
     const text =
       paid === "unpaid" || (paid === "unstated" && amountMinor >= 0)
         ? way
@@ -257,7 +265,8 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
               !adviceFor(purchase, office.money) &&
               balanceSentence(purchase, office.money),
           ],
-          ["Last payout", payout && payoutText(payout)],
+          // The balance says what a shortfall means, and every unpaid order has one.
+          ["Last check", payout && payout.outcome !== "shortfall" && payoutText(payout)],
         ]}
       />
     </Section>

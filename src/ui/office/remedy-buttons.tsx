@@ -10,6 +10,7 @@ import {
   type RemedyChoice,
   remedyCaution,
   remedySender,
+  reviewPayment,
   type ShownPurchase,
 } from "./money-remedies.ts";
 import { type Office, type Order, useOffice } from "./office.ts";
@@ -52,6 +53,7 @@ function RecordPaymentDialog(props: RemedyProps): JSX.Element {
   const review = async ({ amount = "", reference, ...values }: FormValues): Promise<PreparedChange> => {
     const paid = values.paid as "provider" | "elsewhere";
     const amountMinor = parseAmountField("payment", amount, decimals);
+    const addition = reviewPayment(amountMinor, props, office.money);
     const send = plan({
       kind: "record-payment",
       paid,
@@ -62,6 +64,7 @@ function RecordPaymentDialog(props: RemedyProps): JSX.Element {
     return {
       summary: [
         <Receipt rows={[[`Paid ${wayLabels[paid]}`, amountMinor, "total"]]} />,
+        addition && <p>{addition}</p>,
         await sharedPaymentWarning(office, reference, remedy.order),
       ],
       run: async () => `${await send()} ${await readBalanceSentence(office, remedy.order)}`,
