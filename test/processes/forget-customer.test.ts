@@ -1,5 +1,6 @@
 /** Tests erasing a customer's personal data from a real market while one replica is down. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { startMarket } from "./market.test-support.ts";
@@ -57,8 +58,11 @@ test("an erased customer is gone from every replica, even one that was down duri
 
   await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "buy", customer: "ed" } });
   await call(`${market.url}/orders/1202/payment`, { body: { paid: "unpaid" } });
+  writeFileSync(`${market.replicaDirectory("order-1")}/orders.sqlite.set-aside-1`, "ed");
   const debtor = await market.run("forget-customer", "ed", "--if-settled");
   assert.match(debtor.stderr, /#1202: unpaid, the buyer owes \d+/);
+  for (const text of [debtor.stderr, (await market.run("doctor")).stdout])
+    assert.match(text, /KiB: rm -r \S+order-1\/orders\.sqlite\.set-aside-1/);
   assert.match(debtor.stdout, /erased from 1 order/);
   assert.equal(await market.findReplicaDifferences("--deep"), "");
 });

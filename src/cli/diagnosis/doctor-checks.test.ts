@@ -87,6 +87,10 @@ test("`doctor` still finds a market healthy if its requests for the access setti
 test("`doctor` reports each kind of fault exactly once, with the expected severity and topic", () => {
   const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
+    [
+      { setAside: [{ paths: ["/data/order-1"], bytes: 1, awaitsRebuild: false }] },
+      "notice disks: Healing or a recovery has left old copies of the data on this host",
+    ],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
     [factsWithFrontend({ access: "open" }), "warning access: The market is open"],
     [

@@ -18,6 +18,7 @@ import {
   problemTopics,
 } from "../../ui/model/problems.ts";
 import { diskUsageText, pendingUpgradeNote } from "../output/status-text.ts";
+import { removalAdvice, type SetAsideData } from "./set-aside-data.ts";
 import { type WebhookFacts, webhookProblems } from "./webhook-checks.ts";
 
 export interface DoctorFacts {
@@ -26,6 +27,7 @@ export interface DoctorFacts {
   readonly metrics: readonly ProcessMetrics[];
   /** Why the file system of this host's data directory is unsuitable. */
   readonly fileSystemProblem: string | undefined;
+  readonly setAside?: readonly SetAsideData[];
   /** Whether the archive is where `init` put it: beside the data directory, on the same disk. */
   readonly isArchiveBesideData?: boolean;
   /** Whether the market was made by `restore --staging`. */
@@ -337,6 +339,20 @@ const checkFileSystem: Check = ({ fileSystemProblem }) => {
   ];
 };
 
+/** A notice, because the operator may keep the copies on purpose, and scripts rely on `doctor`'s exit code. */
+const checkSetAsideData: Check = ({ setAside = [] }) => {
+  if (setAside.length === 0) return [];
+  return [
+    {
+      topic: "disks",
+      severity: "notice",
+      title: "Healing or a recovery has left old copies of the data on this host",
+      meaning: "They take space, and still have the customers who were erased since.",
+      remedy: { advice: removalAdvice(setAside) },
+    },
+  ];
+};
+
 function hasSlowWrites({ counts }: DurationCounts): boolean {
   const sum = (some: readonly number[]): number => some.reduce((a, b) => a + b, 0);
   const slow = counts.slice(durationBucketBounds.indexOf(thresholds.writeSeconds) + 1);
@@ -411,6 +427,7 @@ const checks: readonly Check[] = [
     checkCertificateExpiry,
     checkDiskSpace,
     checkFileSystem,
+    checkSetAsideData,
   ],
   ...[
     checkLogWriteLatency,

@@ -169,7 +169,7 @@ function accessNotes(cluster: ClusterStatus): readonly string[] {
   return lines.map((line) => `${line}\n`);
 }
 
-function formatByteSize(bytes: number): string {
+export function formatByteSize(bytes: number): string {
   const mebibytes = Math.round(bytes / bytesPerMebibyte);
   return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`;
 }

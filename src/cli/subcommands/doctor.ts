@@ -19,6 +19,7 @@ import { outerDataDirectory } from "../../processes/supervisor/data-directory/su
 import { rewriteCommandHints } from "../arguments/invocation.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
+import { listSetAsideData } from "../diagnosis/set-aside-data.ts";
 import { failedMarketAdvice } from "../diagnosis/stopped-market.ts";
 import { offerLagSeconds } from "../diagnosis/webhook-checks.ts";
 import { shopPaths } from "../new-shop/shop-files.ts";
@@ -106,6 +107,7 @@ async function gatherFacts(data: string): Promise<DoctorFacts> {
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
     isArchiveBesideData: await isArchiveOnDataDisk(data, cluster),
     isStaging: parsed?.kind === "valid" && parsed.file.isStaging === true,
+    setAside: await listSetAsideData(data),
     fileSystemProblem: fileSystemProblem(resolve(data)),
   };
 }

@@ -13,6 +13,7 @@ import {
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { describeOpenRefund, findOpenRefunds, type OpenRefund } from "../diagnosis/open-refunds.ts";
+import { listSetAsideData, removalAdvice } from "../diagnosis/set-aside-data.ts";
 
 interface ErasureReply {
   readonly orders: number;
@@ -85,9 +86,11 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
     unshipped.push(...(data.unshipped ?? []));
     after = data.next;
   }
+  const setAside = await listSetAsideData(flags.data);
+  const lists = Object.entries({ unshipped, openRefunds, setAside }).filter(([, list]) => list.length > 0);
   process.stdout.write(
     flags.json
-      ? `${JSON.stringify({ orders, ...(unshipped.length > 0 && { unshipped }), ...(openRefunds.length > 0 && { openRefunds }) })}\n`
+      ? `${JSON.stringify({ orders, ...Object.fromEntries(lists) })}\n`
       : `${customer ?? "Personal data"} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
   );
   if (unshipped.length > 0 && !flags.json)
@@ -101,6 +104,10 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
   if (orders === 0 && customer !== undefined && !flags.json)
     console.error(
       "No order matches this name, so check its spelling. Names are case-sensitive, except for e-mail addresses. Any holds and waiting-list entries under this name were erased. To erase what was stored after an earlier erasure, use --order or --hold.",
+    );
+  if (setAside.length > 0 && !flags.json)
+    console.error(
+      `Nothing was erased from the old copies of the data that healing or a recovery has left on this host.\n${removalAdvice(setAside)}`,
     );
   return exitCodes.ok;
 }

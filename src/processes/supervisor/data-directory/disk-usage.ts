@@ -32,7 +32,7 @@ export function isDiskSpaceLow({ freeBytes, fullInSeconds = Number.POSITIVE_INFI
  * Returns the disk space used by a file or a directory tree, in bytes. A file that is deleted during the scan counts as
  * empty.
  */
-async function measureBytesOnDisk(path: string, statOf = lstat): Promise<number> {
+export async function measureBytesOnDisk(path: string, statOf = lstat): Promise<number> {
   const found = await statOf(path).catch(() => undefined);
   let bytes = (found?.blocks ?? 0) * statBlockBytes;
   if (found?.isDirectory())

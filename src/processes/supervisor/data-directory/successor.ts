@@ -13,7 +13,7 @@ import { readClusterFile } from "./data-directory.ts";
 import { supervisorFileName } from "./supervisor-file.ts";
 
 const pointerPath = (directory: string): string => join(directory, "successor");
-const isRestoredName = (name: string): boolean => /^restored(-\d+)?$/.test(name);
+export const isRestoredName = (name: string): boolean => /^restored(-\d+)?$/.test(name);
 
 export const hasSuccessor = (directory: string): boolean => existsSync(pointerPath(directory));
 
