@@ -35,9 +35,12 @@ test("a market that loses all its data under load is restored from its archive w
   await restored.up({ standalone: true, words: ["--archive", archive] });
   await waitUntilArchiveCaughtUp(restored);
   assert.deepEqual(readdirSync(archive).sort(), [original, restored.clusterName].sort());
-  const { code, stderr } = await bazaar("restore", archive, "--check");
-  assert.equal(code, 2);
-  assert.match(stderr, new RegExp(`has 2 markets.*\\n.*${restored.clusterName} .*\\n.*${original} `));
+  const { code, stdout, stderr } = await bazaar("restore", archive, "--check");
+  assert.equal(code, 0, stderr);
+  assert.match(stdout, new RegExp(`^Checking .*${restored.clusterName}, which replaced:\\n.*${original} `));
+  const unnamed = await bazaar("restore", archive, "--data", restored.file("unnamed"));
+  assert.equal(unnamed.code, 2);
+  assert.match(unnamed.stderr, new RegExp(`has 2 markets.*\\n.*${restored.clusterName} .*\\n.*${original} `));
   const again = await bazaar("restore", join(archive, restored.clusterName), "--check");
   assert.equal(again.code, 0, again.stderr);
 });

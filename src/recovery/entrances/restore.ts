@@ -15,6 +15,7 @@ import { type RebuildTarget, rebuildDatabases } from "../carry-out/rebuild-datab
 import { type RestoreTarget, restoreInto } from "../carry-out/restore-market.ts";
 import { openSource, type RestoreSource } from "../carry-out/restore-source.ts";
 import { isArchiveLocation } from "../sources/backup-file.ts";
+import { findHistoryToCheck } from "../sources/history-to-check.ts";
 import { type RestoreOutput, withProgress } from "../sources/restore-progress.ts";
 
 /** The flags of `restore`, which docs/reference/commands.md describes. */
@@ -45,7 +46,13 @@ export const rebuildReplica = (
 ): Promise<void> => withProgress(say, (output) => rebuildDatabases(archive, target, output));
 
 async function checkSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
-  const source = await openSource(path, flags, output);
+  // Several histories may have the time of `--until`, so the operator must then name one.
+  const picksHistory = isArchiveLocation(path) && flags.until === undefined;
+  const source = await openSource(
+    picksHistory ? await findHistoryToCheck(path, output) : path,
+    flags,
+    output,
+  );
   await source.check().finally(source.close);
   return "";
 }

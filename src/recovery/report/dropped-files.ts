@@ -1,6 +1,6 @@
 /**
- * A point-in-time restore drops all later orders and changes. This module lists them in files, so that the shop can
- * sort them out with its buyers and suppliers.
+ * Reports what a given-up history did after the fork, so that the shop can sort it out with its buyers and suppliers.
+ * Everything is listed in files. The orders are printed too, because a one-off container takes its files with it.
  */
 import { renderChanges } from "../../api/http/pages/render-change-page.ts";
 import { createOrderCsvFormatter, csvHeader } from "../../api/routes/orders/exports/orders-csv.ts";
@@ -12,14 +12,43 @@ import { createRenderer, type Renderer } from "../../market/changes/renderer.ts"
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { grandTotal, refundedTotal } from "../../market/money/order-amounts.ts";
+import { currentReference, statedWay } from "../../market/money/order-payment.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { DroppedHistorySink } from "../carry-over/protecting-commands.ts";
 import { RecordFile } from "./record-file.ts";
+
+const keepFilesAdvice =
+  "note        A one-off container takes these files with it, unless their folder is on a volume. Save this output, or copy them out (`docker cp`) before you remove it.\n";
+
+/** Says what the shop needs to find an order's payment. It names no customer, because output often ends up in logs. */
+function describeOrder(state: OrderState, definition: MarketDefinition): string {
+  const decimals = marketDecimals(definition);
+  const money = (minor: number): string =>
+    `${(minor / 10 ** decimals).toFixed(decimals)} ${definition.currency}`;
+  const [{ order, cancellation }, reference, refunded] = [
+    state,
+    currentReference(state),
+    refundedTotal(state),
+  ];
+  const facts = [
+    money(grandTotal(order)),
+    reference === undefined ? "no payment reference" : `payment ${JSON.stringify(reference)}`,
+    order.side === "sell" && "sold to the shop",
+    order.details?.exchange && "an exchange",
+    statedWay(state) === "unpaid" && "unpaid",
+    cancellation && "cancelled",
+    refunded > 0 && `refunds of ${money(refunded)}`,
+  ];
+  return `order ${order.number}: ${facts.filter(Boolean).join(", ")}`;
+}
 
 export class DroppedHistoryWriter implements DroppedHistorySink {
   readonly #files: Readonly<Record<"orders" | "returns" | "changes" | "commands", RecordFile>>;
   readonly #renderer: Renderer;
   readonly #changeCountsByKind = new Map<string, number>();
+  #orderLines = "";
 
   constructor(directory: string, definition: MarketDefinition) {
     this.#renderer = createRenderer(definition.currency, marketDecimals(definition));
@@ -50,7 +79,7 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
 
   /**
    * Finishes writing the files, and returns the summary to print. `newest` is the directory of a database with the
-   * archive's newest state. `position` is the log position that the market is restored to.
+   * given-up history's newest state. `position` is that of the fork.
    */
   finish(newest: string, position: number): string {
     const shipped = this.#writeAffectedOrders(newest, position);
@@ -60,12 +89,14 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
       file.count === 0 ? "" : `            ${file.finish(contents)}`;
     return (
       `dropped     ${orders.finish(`${orders.count} later order${orders.count === 1 ? "" : "s"}`)}` +
+      this.#orderLines +
       ifAny(
         returns,
         `${returns.count} earlier order${returns.count === 1 ? "" : "s"} with later changes, whether carried over or not`,
       ) +
       ifAny(changes, `all later changes (${kinds.join(", ")})`) +
       ifAny(commands, `other requests (${commands.count})`) +
+      (orders.count === 0 ? "" : keepFilesAdvice) +
       (shipped.length === 0
         ? ""
         : `warning     Dropped orders that were shipped: ${shipped.length}, such as order ${shipped[0]}. Do not ship them again.\n`)
@@ -93,6 +124,7 @@ export class DroppedHistoryWriter implements DroppedHistorySink {
         const last = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
         if (state.order.position > position) {
           orders.add(rows(state));
+          this.#orderLines += `              ${describeOrder(state, definition)}\n`;
           if (unitsByLine(state).some(({ fulfilled }) => fulfilled.length > 0))
             shipped.push(state.order.number);
         } else if (last.some((row) => row !== undefined && row.position > position)) returns.add(rows(state));
