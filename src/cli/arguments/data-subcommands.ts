@@ -79,7 +79,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "with --until: later changes that are not carried over, as for `restore`; may be repeated",
+        "what is not carried over: the id of a history that was a test or, with --until, later changes as for `restore`; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",

@@ -91,7 +91,7 @@ async function readMarketOnEngine(url: string | undefined): Promise<OpenedCluste
 }
 
 async function choose(id: string, plan: Plan, survey: Survey, request: RecoverRequest): Promise<Outcome> {
-  const choice = plan.choices.find((each) => each.id === id);
+  const choice = [...plan.choices, ...(plan.otherChoices ?? [])].find((each) => each.id === id);
   if (choice === undefined)
     throw new CommandFailure(
       exitCodes.failure,
