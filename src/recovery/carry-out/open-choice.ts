@@ -8,7 +8,8 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
 import { readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
-import type { ServedHistory } from "../carry-over/given-up-history.ts";
+import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
+import { type EarlierHistory, refuseUnreadable, type ServedHistory } from "../carry-over/given-up-history.ts";
 import { type Choice, isLocal, sourceOf } from "../plan/plan.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
 import type { Survey } from "../survey/survey.ts";
@@ -59,8 +60,9 @@ export async function openChoice(
     const served = await openServed(choice, survey, rescue, output);
     const write = served ? writeAsArchive : writeAsBackup;
     const path = isLocal(name) ? await write(await openLocalSource(name, survey, rescue, output.say)) : name;
-    const flags = { data: directory, until, undo: start.undo ?? [], served, isTemporary: isLocal(name) };
-    const source = await openSource(path, flags, output);
+    const flags = { data: directory, until, undo: start.undo ?? [], isTemporary: isLocal(name) };
+    const servedEarlier = await openServedEarlier(choice, survey, output);
+    const source = await openSource(path, { ...flags, served, servedEarlier }, output);
     return {
       ...source,
       isForked: mayReuseNumbers(choice, survey) || (source.isForked === true && !served),
@@ -77,9 +79,12 @@ function mayReuseNumbers(choice: Choice, { facts }: Survey): boolean {
   const other = present(facts.contents[choice.served ?? sourceOf(choice)], "a counted source");
   const shared = Math.min(choice.keeps.orders, other.shared[sourceOf(choice)]?.orders ?? 0);
   const skipped = other.orders - shared;
-  return choice.loses.orders > skipped || (skipped > 0 && choice.keeps.orders > shared);
+  // Two histories that served one after the other have different numbers. `forkWarnings` names any exceptions.
+  const haveBothSold = choice.protects === undefined && skipped > 0 && choice.keeps.orders > shared;
+  return choice.loses.orders > skipped || haveBothSold;
 }
 
+/** Opens the history that served customers last. The log or the disk is written to `scratch` as a temporary archive. */
 async function openServed(
   { served, source }: Choice,
   survey: Survey,
@@ -90,17 +95,50 @@ async function openServed(
   if (!isLocal(served)) {
     const archive = await findArchivedMarket(served);
     const { cluster, restorations } = present(await readArchivedOrigin(archive.objects), "a full copy");
-    return { ...progress.trackArchive(archive), restorations, id: archive.timeline?.id ?? cluster };
+    return { ...progress.trackArchive(archive), restorations, archived: endOf(archive, cluster) };
   }
   const local = await openLocalSource(served, survey, scratch, say);
   const archive = await findArchivedMarket(await writeAsArchive(local));
-  const { histories, disk, contents } = survey.facts;
-  // The archive was compared with the disk if that is ahead of the log.
-  const wasCompared = served === "disk" || disk !== "ahead-of-log";
-  const continued = histories.find(
-    ({ isContinued, location }) => isContinued && wasCompared && location in contents,
-  )?.location;
+  const continued = archivedPartOf(served, survey);
   const { objects, inventory } = continued ? await withTrimmedEntries(archive, continued) : archive;
   const continuesSource = continued !== undefined && continued === source;
-  return { objects, inventory, restorations: local.origin.restorations, continuesSource };
+  const { cluster, restorations } = local.origin;
+  const archived = continued ? endOf(await findArchivedMarket(continued), cluster) : undefined;
+  return { objects, inventory, restorations, continuesSource, archived };
+}
+
+const endOf = ({ timeline, inventory }: ArchivedMarket, cluster: string): ServedHistory["archived"] => ({
+  id: timeline?.id ?? cluster,
+  lastIndex: lastArchivedIndex(inventory),
+});
+
+/** The location of the archived history that this source is, or is known to continue. */
+function archivedPartOf(
+  source: string,
+  { facts: { histories, disk, contents } }: Survey,
+): string | undefined {
+  if (!isLocal(source)) return source;
+  // The archive was compared with the disk if that is ahead of the log.
+  if (source === "log" && disk === "ahead-of-log") return undefined;
+  return histories.find(({ isContinued, location }) => isContinued && location in contents)?.location;
+}
+
+/** Opens the histories of `protects` that the restore does not read already, as its source or as `served`. */
+async function openServedEarlier(
+  choice: Choice,
+  survey: Survey,
+  { progress }: RestoreOutput,
+): Promise<readonly EarlierHistory[] | undefined> {
+  const { protects, served } = choice;
+  if (protects === undefined) return undefined;
+  const read = [sourceOf(choice), served].map((source) => source && archivedPartOf(source, survey));
+  const opened: EarlierHistory[] = [];
+  for (const { id, location } of survey.facts.histories) {
+    if (!protects.includes(location) || read.includes(location)) continue;
+    const archive = await findArchivedMarket(location).catch((error) =>
+      refuseUnreadable({ id, location }, error),
+    );
+    opened.push({ ...progress.trackArchive(archive), id, location });
+  }
+  return opened;
 }

@@ -59,7 +59,7 @@ export interface RestoreSource {
   close?(): Promise<void>;
 }
 
-type SourceFlags = Pick<ArchiveRestoreOptions, "served" | "isTemporary"> & {
+type SourceFlags = Pick<ArchiveRestoreOptions, "served" | "servedEarlier" | "isTemporary"> & {
   readonly data: string;
   readonly until: string | undefined;
   readonly check?: boolean;
@@ -104,7 +104,7 @@ const newFullCopyAdvice =
 
 async function openArchiveSource(
   location: string,
-  { until, data, check, undo = [], served, isTemporary }: SourceFlags,
+  { until, data, check, undo = [], served, servedEarlier, isTemporary }: SourceFlags,
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
@@ -116,6 +116,7 @@ async function openArchiveSource(
     archive,
     untilMs,
     served,
+    servedEarlier,
     isTemporary,
     undo: parseUndoFlag(undo),
     warn,
@@ -189,9 +190,9 @@ async function openArchiveSource(
         dropped = files.finish(restore.scratch, shared);
       };
       const accepted = await readAcceptedLosses(archive.objects);
-      const related = (await findRelatedHistories(location, origin, accepted, warn)).map(track);
+      const related = await findRelatedHistories(location, origin, accepted, warn, served?.archived?.id);
       const filled = await fillFromArchive(
-        { ...restore, related, accepted, dropped: files, onNewest },
+        { ...restore, related: related.map(track), accepted, dropped: files, onNewest },
         copy,
         store,
       );

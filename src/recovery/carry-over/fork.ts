@@ -55,15 +55,17 @@ export async function forkWarnings(
   moment: ReplayedMarket,
   end: ReplayedMarket,
   { position: shared }: Fork,
+  erasesByName: boolean,
 ): Promise<readonly string[]> {
   const [kept, lost] = [await summarizeAfter(moment, shared), await summarizeAfter(end, shared)];
   const twice = [...kept.orders].filter((number) => lost.orders.has(number));
   return [
     kept.kinds.size > 0 &&
-      `The two histories parted after position ${shared}. Readers of the feed must read again after position ${shared}, even if they get no 410.`,
+      `The two histories forked after position ${shared}. Readers of the feed must read again after position ${shared}, even if they get no 410.`,
     twice.length > 0 &&
       `Order numbers that mean another order in dropped-orders.csv than in the restored market: ${twice.length}, from ${twice[0]} to ${twice.at(-1)}.`,
-    lost.kinds.has("customer-erased") &&
+    !erasesByName &&
+      lost.kinds.has("customer-erased") &&
       "The other history has erased customers. Their erasures are repeated only as far as its log is kept, and not for orders that only the restored market has. Erase those customers again.",
   ].filter((warning) => warning !== false);
 }

@@ -3,6 +3,7 @@
  * is the given-up history's newest state, and `shared` is the position of their fork.
  */
 
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { type Position, position } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
@@ -19,6 +20,7 @@ import type { RelatedHistory } from "../../storage/archive/reading/related-histo
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
 import { type DroppedPayment, findDroppedPayments } from "./dropped-payments.ts";
+import { type Erasure, findErasures } from "./erasures.ts";
 import { findFork, forkWarnings, summarizeAfter, timeOfChange } from "./fork.ts";
 import {
   findLaterChanges,
@@ -27,6 +29,7 @@ import {
   type UncarriedChange,
 } from "./later-changes.ts";
 import {
+  collectAccessCommands,
   collectIrreversibleCommands,
   collectProtectingCommands,
   type DroppedHistorySink,
@@ -40,6 +43,11 @@ export interface HistoryReadOptions extends ScratchOptions {
    * What the operator chose not to carry over (`--undo`): groups of changes, order numbers, and ids of related markets.
    */
   readonly undo?: ReadonlySet<string>;
+  /**
+   * The histories that served customers earlier, besides the source and `served`. Only a choice with `protects` says
+   * which these are, and only then are customers erased by name (erasures.ts).
+   */
+  readonly servedEarlier?: readonly EarlierHistory[] | undefined;
   readonly dropped?: DroppedHistorySink;
   /**
    * Lets the caller of a point-in-time restore read the archive's newest state. Called after that state's database is
@@ -48,7 +56,19 @@ export interface HistoryReadOptions extends ScratchOptions {
   onNewest?(shared: Position): void;
 }
 
-export interface GivenUpHistory extends DroppedShipping {
+export interface EarlierHistory extends ArchivedMarket {
+  readonly id: string;
+  readonly location: string;
+}
+
+/** What is carried over only from a history that served customers. */
+export interface Protections {
+  /** Commands that change access settings, keys and webhooks. */
+  readonly access?: readonly AnyCommand[];
+  readonly erasures?: readonly Erasure[];
+}
+
+export interface GivenUpHistory extends DroppedShipping, Protections {
   readonly used: UsedNumbers;
   /**
    * Commands that protect the market or its customers, such as erasures of customer data. The restore must apply them.
@@ -76,8 +96,8 @@ type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restor
 
 /** Another history that served customers. The restore gives it up as it does the time after a restore point. */
 export interface ServedHistory extends ArchivedHistory {
-  /** Its id in the market's archive, if it is there. */
-  readonly id?: string;
+  /** Its id and its end in the market's archive, if it is there. The log or the disk may have later entries. */
+  readonly archived?: { readonly id: string; readonly lastIndex: number } | undefined;
   /** Whether it is known to have all entries of the restore's source. */
   readonly continuesSource?: boolean;
 }
@@ -129,8 +149,11 @@ export function readRelatedHistory(
       own.length > leftOut.length
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
+    const byHand = reading.servedEarlier?.some((each) => each.id === id)
+      ? ""
+      : " If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.";
     reading.warn(
-      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders.size, "later order")}. The orders that only it has are neither restored nor listed. If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.${carried}`,
+      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders.size, "later order")}. The orders that only it has are neither restored nor listed.${byHand}${carried}`,
     );
     const payments = read.payments.filter(({ origin }) => origin <= begunAfter || !reading.undo?.has(id));
     return { ...read, payments, leftOut, commands: await collectIrreversibleCommands(moment, end, shared) };
@@ -149,6 +172,7 @@ export function readServedHistory(
   source: ServedHistory,
 ): Promise<GivenUpHistory> {
   const { warn, dropped, onNewest } = reading;
+  const erasesByName = reading.servedEarlier !== undefined;
   let shared = moment.market.position;
   const keep = async (end: NewestState): Promise<GivenUpHistory> => {
     if (end.problem !== undefined) {
@@ -158,10 +182,12 @@ export function readServedHistory(
     }
     const fork = source.continuesSource ? undefined : await findFork(moment, source, end);
     shared = fork?.position ?? shared;
-    for (const warning of fork ? await forkWarnings(moment, end, fork) : []) warn(warning);
+    for (const warning of fork ? await forkWarnings(moment, end, fork, erasesByName) : []) warn(warning);
     // `collectProtectingCommands` erases customers' data from the state `end`, so the history must be read from that
     // state first.
     const read = await readGivenUpHistory(source, moment, end, shared);
+    const access = collectAccessCommands(moment.market, end.market, fork && { ...fork, warn });
+    const erasures = fork && erasesByName ? await findErasures(source, moment, end, fork) : [];
     const { commands, isComplete } = await collectProtectingCommands(
       source,
       moment,
@@ -180,7 +206,42 @@ export function readServedHistory(
       );
     const isAfterFork = (origin: number): boolean =>
       origin > shared && !isLostPosition(source.restorations, origin);
-    return { ...read, commands, ...(fork && { isAfterFork }) };
+    return { ...read, commands, access, erasures, ...(fork && { isAfterFork }) };
   };
   return withNewestState(source, reading, keep, () => onNewest?.(shared));
+}
+
+/**
+ * Reads the erasures and revocations of a history that served customers earlier. The history that served last may have no
+ * trace of them, if it began before those customers and keys existed. Throws `CommandFailure` if it cannot be read.
+ */
+export function readEarlierHistory(
+  reading: HistoryReadOptions,
+  moment: ReplayedMarket,
+  history: EarlierHistory,
+): Promise<Protections> {
+  return withNewestState(history, reading, async (end) => {
+    if (end.problem !== undefined)
+      reading.warn(
+        `${history.location} cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Repeat its later erasures and revocations.`,
+      );
+    const { position, nextOrder } = moment.market;
+    const fork = (await findFork(moment, history, end)) ?? { position, nextOrder, index: moment.last.index };
+    return {
+      // The features warn only about settings, which this history does not decide.
+      access: collectAccessCommands(moment.market, end.market, { ...fork, warn: () => {} }),
+      erasures: await findErasures(history, moment, end, fork),
+    };
+  }).catch((error: Error) => refuseUnreadable(history, error));
+}
+
+export function refuseUnreadable(
+  { id, location }: Pick<EarlierHistory, "id" | "location">,
+  { message }: Error,
+): never {
+  throw new CommandFailure(
+    exitCodes.failure,
+    `Nothing was restored, because the erasures and revocations of ${location} cannot be read: ${message}`,
+    [`Make it readable, or run \`bazaar recover\` again with --undo ${id} and repeat them by hand.`],
+  );
 }

@@ -43,6 +43,26 @@ export interface DroppedHistorySink {
   command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
 }
 
+/** Returns the commands that give the restored `market` the access settings, keys and webhooks that `newest` has left. */
+export const collectAccessCommands = (
+  market: Market,
+  newest: Market,
+  fork?: RewindFork,
+): readonly AnyCommand[] =>
+  featureRestoreHooks.flatMap(({ carryOver }) => carryOver?.(market, newest, fork) ?? []);
+
+/**
+ * Merges the results of `collectAccessCommands` for several histories. A setting can be changed back, so only the history
+ * that served `last` decides it. Revoking a key and removing a webhook are final, so they count from every history, once.
+ */
+export function mergeAccessCommands(
+  last: readonly AnyCommand[],
+  others: readonly AnyCommand[],
+): readonly AnyCommand[] {
+  const final = others.filter(({ kind }) => kind === "change-key" || kind === "remove-webhook");
+  return [...new Map([...last, ...final].map((command) => [JSON.stringify(command), command])).values()];
+}
+
 const commandsToRepeat = (market: Market, command: AnyCommand, fork?: RewindFork): readonly AnyCommand[] =>
   featureRestoreHooks.flatMap(({ repeat }) => repeat?.(market, command, fork) ?? []);
 
@@ -62,9 +82,7 @@ export async function collectProtectingCommands(
   const [replayedThrough, through] = [newest.last.index, newest.market.position];
   const wasAdmitted = createAdmissionCheck(market, newest);
   let at: number = market.position;
-  const commands = featureRestoreHooks.flatMap(
-    ({ carryOver }) => carryOver?.(market, newest.market, fork) ?? [],
-  );
+  const commands: AnyCommand[] = [];
   const isKept = (command: AnyCommand): boolean =>
     !fork && featureRestoreHooks.some(({ keeps }) => keeps?.(market, command));
   let isComplete = true;

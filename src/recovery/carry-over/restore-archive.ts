@@ -30,14 +30,22 @@ import type { Store } from "../../storage/store/port.ts";
 import { refuseShippedRequests } from "./carried-requests.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { keepPaymentsShared } from "./dropped-payments.ts";
+import { repeatErasures } from "./erasures.ts";
 import {
   type GivenUpHistory,
   type HistoryReadOptions,
+  type Protections,
+  readEarlierHistory,
   readRelatedHistory,
   readServedHistory,
   type ServedHistory,
 } from "./given-up-history.ts";
-import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./protecting-commands.ts";
+import {
+  applyProtectingCommands,
+  applyRestoreCommand,
+  applyRestoreCommands,
+  mergeAccessCommands,
+} from "./protecting-commands.ts";
 import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
 import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
@@ -124,13 +132,18 @@ export async function fillFromArchive(
   store: Store,
 ): Promise<ArchiveRestoreResult> {
   const moment = await replayToRestorePoint(restore, copy, store);
-  const { histories, accepted, isComplete } = await readGivenUpHistories(restore, copy, moment);
+  const { histories, access, erasures, accepted, isComplete } = await readGivenUpHistories(
+    restore,
+    copy,
+    moment,
+  );
   const commands = [
     ...commandsToSkipUsedNumbers(
       moment.market,
       histories.map(({ used }) => used),
       restore.warn,
     ),
+    ...access,
     ...histories.flatMap((history) => history.commands),
   ];
   const due = withoutKnownChanges(histories, copy.backup.origin.restorations, moment.market.position);
@@ -143,6 +156,7 @@ export async function fillFromArchive(
   // skips the ids that the given-up histories had used.
   if (histories.length > 0) await applyRestoreCommands(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
+  const erased = await repeatErasures(restored, erasures);
   const corrections = await carryOverHistories(restored, due, restore.undo ?? new Set());
   const carriedThrough = maxPerKey(histories.map(({ ranges }) => ranges));
   return {
@@ -150,7 +164,7 @@ export async function fillFromArchive(
     base: restored.last,
     restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
     atMs: moment.atMs,
-    kept: commands.map(({ kind }) => kind),
+    kept: [...commands, ...erased].map(({ kind }) => kind),
     ...corrections,
     isComplete,
   };
@@ -217,21 +231,22 @@ async function carryOverHistories(
 }
 
 /**
- * Reads the changes that the restore drops: the source market's after the restore point, and those of markets related
- * to it by earlier restores. In the result, `accepted` says up to which log index each market is accounted for (see
- * `Restoration`).
+ * Reads every history that the restore gives up: the source's own after the restore point, those that served customers,
+ * and the other related ones. In the result, `accepted` says up to which log index each is given up (see `Restoration`).
  */
 async function readGivenUpHistories(
   restore: ArchiveRestoreOptions,
   copy: IntactCopy,
   moment: ReplayedMarket,
 ) {
-  const { archive, untilMs, related = [], served, isTemporary } = restore;
+  const { archive, untilMs, related = [], served, servedEarlier, isTemporary } = restore;
   const { cluster, restorations } = copy.backup.origin;
+  // Going back to another history must not dispute again what the one that served had given up.
+  const inherited = served && servedEarlier ? served.restorations.map((each) => each.accepted ?? {}) : [];
   const accepted = {
-    ...restore.accepted,
+    ...maxPerKey([restore.accepted ?? {}, ...inherited]),
     [archive.timeline?.id ?? cluster]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
-    ...(served?.id && { [served.id]: lastArchivedIndex(served.inventory) }),
+    ...(served?.archived && { [served.archived.id]: served.archived.lastIndex }),
   };
   const read: (GivenUpHistory | undefined)[] = [];
   if (untilMs !== untilNewest && !served?.continuesSource) {
@@ -241,9 +256,13 @@ async function readGivenUpHistories(
     read.push(await readServedHistory(served ? unlisted : restore, moment, rest));
   }
   if (served) read.push(await readServedHistory(restore, moment, served));
+  const protections: Protections[] = read.filter((history) => history !== undefined);
+  const servedLast = protections.at(-1);
+  for (const earlier of servedEarlier ?? [])
+    protections.push(await readEarlierHistory(restore, moment, earlier));
   const isWhole = (history?: GivenUpHistory): boolean =>
     history !== undefined && history.beyondDamage === undefined;
-  for (const other of related.filter(({ id }) => id !== served?.id)) {
+  for (const other of related) {
     const history = await readRelatedHistory(restore, moment, other);
     read.push(history);
     // A related market was created by an earlier restore. If that happened after the restore point, the operator has
@@ -253,6 +272,11 @@ async function readGivenUpHistories(
   }
   return {
     histories: read.filter((history) => history !== undefined),
+    access: mergeAccessCommands(
+      servedLast?.access ?? [],
+      protections.flatMap(({ access = [] }) => access),
+    ),
+    erasures: protections.flatMap(({ erasures = [] }) => erasures),
     accepted,
     isComplete: read.every(isWhole),
   };

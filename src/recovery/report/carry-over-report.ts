@@ -73,7 +73,7 @@ export async function reportCarriedOver(
   const [example] = counts.has("cancellations") ? ["cancellations"] : counts.keys();
   const carried =
     `carried     later changes of earlier orders (${counted}). Do not record them again.\n` +
-    `            If some of them were mistakes, run \`recover --until\` or \`restore\` with an empty --data directory, and with --undo ${example} or --undo ORDER.\n`;
+    `            If some of them were mistakes, go back to the same time with \`recover --until\`, and add --undo ${example} or --undo ORDER.\n`;
   return [
     counts.size === 0 ? "" : carried,
     writtenOff.units === 0

@@ -96,7 +96,7 @@ export async function* readChangesAfter(
     market,
   }: { readonly store: Pick<Store, "changes">; readonly market: { readonly position: Position } },
   after: Position,
-  filter: Pick<ChangesFilter, "key" | "order"> = {},
+  filter: Pick<ChangesFilter, "key" | "order" | "customer"> = {},
 ): AsyncGenerator<ChangeRow<JournalChange>> {
   for await (const rows of readChangePages(store, { ...filter, after, through: market.position }))
     yield* decodeRange(rows, readChangeRow);

@@ -33,13 +33,14 @@ export interface RelatedHistory extends ArchivedMarket {
  * folders beside `location`, the argument of `restore`. Returns none unless `location` is one market's folder.
  *
  * `accepted` maps a market's cluster id to the log index up to which the operator has accepted losing that market's
- * sales (shipping/accepted.ts).
+ * sales (shipping/accepted.ts). The history with the id `except` is left out.
  */
 export async function findRelatedHistories(
   location: string,
   own: MarketOrigin,
   accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
+  except?: string,
 ): Promise<readonly RelatedHistory[]> {
   const given = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
   const path = given.endsWith(`/${own.cluster}`) ? given : parseTimelineLocation(given).folder;
@@ -61,6 +62,7 @@ export async function findRelatedHistories(
   // The histories of one folder use the same positions for different changes, so none are carried over from them.
   for (const whole of folders.filter(({ id }) => id !== own.cluster))
     for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
+      if (folder.id === except) continue;
       const opened = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
         unreadable(folder.location),
       );

@@ -1,0 +1,113 @@
+/**
+ * Carries over erasures from a history that has forked from the restored one. Repeating its commands is not enough:
+ * they list only that history's rows, and its log may be pruned. So this module finds out whom the history has erased,
+ * and searches the restored market for those customers.
+ */
+
+import { type Command, schema } from "../../app/schema.ts";
+import { type OrderNumber, type Position, position } from "../../lib/units.ts";
+import type { PersonalRow } from "../../market/changes/change.ts";
+import { hasPersonalTexts, personalRowOf } from "../../market/changes/erased-rows.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { balancesSince } from "../../market/versions.ts";
+import { readEntriesAfter } from "../../storage/archive/reading/later-entries.ts";
+import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
+import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import type { Fork } from "./fork.ts";
+import { applyProtectingCommands } from "./protecting-commands.ts";
+
+type ForgetCustomer = Extract<Command, { readonly kind: "forget-customer" }>;
+
+/** A customer who was erased at `atMs`, or the command that erases a purchase which names no customer. */
+export type Erasure =
+  | { readonly kind: "by-name"; readonly customer: string; readonly atMs: number }
+  | ForgetCustomer;
+
+/** Finds what `history` has erased after the fork. `end` is its newest state, and `moment` the restored one. */
+export async function findErasures(
+  history: ArchivedMarket,
+  moment: ReplayedMarket,
+  end: ReplayedMarket,
+  fork: Fork,
+): Promise<readonly Erasure[]> {
+  const found: Erasure[] = [];
+  for await (const entry of readEntriesAfter(history, fork.index)) {
+    if ("missing" in entry) continue;
+    for (const command of entry.commands as readonly Command[])
+      if (command.kind === "forget-customer" && !command.ownerless)
+        found.push({ kind: "by-name", customer: command.customer, atMs: entry.at });
+  }
+  // The feed is never pruned, but lists only the erased rows. Those from before the fork still have their name in `moment`.
+  for await (const row of readChangesAfter(end, fork.position))
+    for (const erased of row.changes.filter((change) => change.kind === "customer-erased")) {
+      const orders = erased.orders.filter((number) => number < fork.nextOrder);
+      const changes = erased.changes.filter((at) => at <= fork.position);
+      const rows = await readPersonalRows(moment, orders, changes, erased.holds);
+      const names = new Set(rows.flatMap(({ customer }) => customer ?? []));
+      for (const customer of names) found.push({ kind: "by-name", customer, atMs: row.at });
+      const ownerless = rows.map((each) => each.position);
+      if (names.size === 0 && rows.some(hasPersonalTexts))
+        found.push({ kind: "forget-customer", customer: "", orders, changes, ownerless });
+    }
+  return found;
+}
+
+/** Reads the orders, and those rows of the feed's `changes` that were created at the positions `created`. */
+async function readPersonalRows(
+  moment: ReplayedMarket,
+  orders: readonly OrderNumber[],
+  changes: readonly Position[],
+  created: readonly Position[],
+): Promise<readonly PersonalRow[]> {
+  const rows: PersonalRow[] = (await moment.store.ordersNumbered(orders)).flatMap(
+    (state) => state?.order ?? [],
+  );
+  for (const at of changes)
+    for await (const row of readChangesAfter({ ...moment, market: { position: at } }, position(at - 1)))
+      for (const change of row.changes) {
+        const personal = personalRowOf(schema, change);
+        if (personal === undefined || !created.includes(personal.position)) continue;
+        // A note may name another customer than the one whose erasure removed it.
+        if (change.kind !== "acted" || personal.customer === undefined) rows.push(personal);
+      }
+  return rows;
+}
+
+/** Erases what the restored market still has of these customers and purchases. Returns the commands that it applied. */
+export async function repeatErasures(
+  restored: ReplayedMarket,
+  erasures: readonly Erasure[],
+): Promise<readonly Command[]> {
+  const applied: Command[] = [];
+  for (const erasure of erasures) {
+    const found =
+      erasure.kind === "by-name"
+        ? await commandsToErase(restored, erasure.customer, erasure.atMs)
+        : [erasure];
+    const notes = restored.market.rules.version >= balancesSince && ({ sharedNotes: true } as const);
+    const commands = found.map((command) => ({ ...command, ...notes }));
+    await applyProtectingCommands(restored, commands);
+    applied.push(...commands);
+  }
+  return applied;
+}
+
+/** Lists only the rows up to `untilMs`, because a customer may order again after an erasure. */
+async function commandsToErase(
+  restored: ReplayedMarket,
+  customer: string,
+  untilMs: number,
+): Promise<readonly ForgetCustomer[]> {
+  const rows: { readonly at: Position; readonly orders: readonly OrderNumber[] }[] = [];
+  for await (const row of readChangesAfter(restored, position(0), { customer })) {
+    const orders = row.changes.flatMap((each) => (each.kind === "order-placed" ? each.order.number : []));
+    if (row.at <= untilMs) rows.push({ at: row.position, orders });
+  }
+  const batches = Map.groupBy(rows, (_, i) => Math.floor(i / requestLimits.erasedRows));
+  return Array.from(batches.values(), (batch) => ({
+    kind: "forget-customer",
+    customer,
+    orders: batch.flatMap(({ orders }) => orders),
+    changes: batch.map(({ at }) => at),
+  }));
+}
