@@ -58,12 +58,19 @@ test("a restore does not give up an order that was archived after the count", as
 
 test("after the wrong history was restored, `recover` lists the right one, and the way back works", async (t) => {
   const { world, keeping, choose } = await setUpFork(t);
-  const { text } = await runRecover(present(await choose(keeping(2)), "a directory"), world.archive);
-  assert.match(
-    text,
-    new RegExp(`given them up:.*${keeping(3).source} [^\\n]* 3 orders.*an empty --data`, "s"),
+  const wrong = await runRecover(present(await choose(keeping(2)), "a directory"), world.archive);
+  const back = present(
+    wrong.otherChoices?.find(({ keeps }) => keeps.orders === 3),
+    "the way back",
   );
-  await world.recover(world.addEmptyDirectory(), (all) => all.find(({ keeps }) => keeps.orders === 3));
+  assert.match(
+    wrong.text,
+    new RegExp(`given them up:.*${keeping(3).source} [^\\n]* 3 orders.*To go back.*${back.id}`, "s"),
+  );
+  assert.match(wrong.text, /Keeps 3 orders. Loses 1 order.*\n *Brings back 2 orders/);
+  assert.doesNotMatch(wrong.text, /empty/);
+  const restored = present(await wrong.choose(back), "a directory");
+  assert.equal(await findStartupRefusal(restored, world.archive), undefined);
 });
 
 test("without a database, a log that was trimmed past the archive leaves the archive to restore", async (t) => {

@@ -25,8 +25,10 @@ import {
   writeSuccessor,
 } from "../../processes/supervisor/data-directory/successor.ts";
 import { forgetHosts } from "../../processes/supervisor/hosts/shared-market.ts";
+import { withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
-import { deleteArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
+import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { formatLossCauses } from "../../storage/backup/lost-database.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
 import { type Choice, isDisputed } from "../plan/plan.ts";
@@ -61,6 +63,7 @@ export async function carryOut(
     if (losses !== undefined && facts.log === "embedded") await rebuildLostDatabases(survey, say);
     if (choice.action === "create" && start.engineUrl !== undefined) await forgetHosts(start.engineUrl);
     await storeAccepted(start, cluster?.file.cluster, choice.accepts);
+    await endChangeWarnings(choice, survey);
     removeSuccessor(start.data);
     return undefined;
   }
@@ -142,4 +145,13 @@ export async function rebuildLostDatabases({ start, losses = [] }: Survey, say: 
       ["Try again when it can be read."],
     );
   });
+}
+
+/** A running market reads stored choices only at its next start, so its notes must say what is given up. */
+async function endChangeWarnings({ accepts }: Choice, { start, facts, findings }: Survey): Promise<void> {
+  const notes = openArchiveNotes(start.data);
+  const ends = facts.histories.flatMap(({ ends = [] }) => ends).filter((end) => accepts.includes(end));
+  for (const [id = "", index] of ends.map((end) => end.split("@")))
+    await writeAcceptedLoss(notes, id, Number(index));
+  await withdrawChangeWarnings(notes, findings, accepts);
 }

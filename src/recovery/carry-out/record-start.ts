@@ -1,6 +1,8 @@
 /** Carries out an ordinary start: stores what the survey found and what was given up, for warnings and later starts. */
+
 import { isDeepStrictEqual } from "node:util";
 import { readStartNote, writeStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { changeWarning, withdrawChangeWarnings } from "../../storage/archive/comparison/other-changes.ts";
 import { recordFinding, warningForFinding } from "../../storage/archive/comparison/record-findings.ts";
 import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
 import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
@@ -33,6 +35,7 @@ export async function recordStart(
   const notes = openArchiveNotes(start.data);
   try {
     for (const finding of findings) await recordFinding({ notes, location }, finding, true);
+    await withdrawChangeWarnings(notes, findings, ignored);
     if (!isDeepStrictEqual(await readStartNote(notes), { location, ignored }))
       await writeStartNote(notes, { location, ignored });
   } catch (error) {
@@ -41,7 +44,9 @@ export async function recordStart(
     warn(
       `The data was compared with the archive, but the result cannot be saved in the data directory: ${error.message}.`,
     );
-    for (const { title, meaning } of findings.flatMap((finding) => warningForFinding(finding) ?? []))
+    for (const { title, meaning } of findings.flatMap(
+      (each) => changeWarning(each) ?? warningForFinding(each) ?? [],
+    ))
       warn(`The archive ${title}. ${meaning}`);
   }
 }

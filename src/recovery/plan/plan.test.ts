@@ -268,3 +268,41 @@ test("a restore has a variant for each related source that has more, and names t
   );
   assert.equal(new Set(choices.map(({ id }) => id)).size, choices.length);
 });
+
+test("a way back loses exactly the market's orders that it lacks, and changes nothing about a start", () => {
+  const random = seededRandom(2);
+  const prefix = (orders: string): string => orders.slice(0, integerBetween(random, 0, orders.length));
+  for (let round = 0; round < 200; round++) {
+    const [log, x] = ["abcd", prefix("abcd") + prefix("ef")];
+    const y = prefix(round % 3 ? log : x) + prefix("ghi");
+    const [kept, untilMs] = round % 2 ? [prefix(y), 1] : [y, undefined];
+    const atUntil = { orders: kept.length, others: 0, atMs: 1, position: 1, nextOrder: 1 };
+    const before: Facts = {
+      ...{ disk: "empty", log: "stopped", archive: "read", joins: true, mayCreate: true, autoRestores: true },
+      histories: [history("x", "missing")],
+      contents: contentsOf({ log, x }),
+      untilMs,
+    };
+    // The history has given up all the others before, which must not hide their orders.
+    const contents = Object.entries(contentsOf({ log, x, y })).map(([name, each]) => [
+      name,
+      name === "y"
+        ? { ...each, exceeds: ["log", "x"], ...(untilMs && { atUntil }) }
+        : { ...each, givenUpBy: { y: each } },
+    ]);
+    const { otherChoices: [back] = [], ...start } = planRecovery({
+      ...before,
+      histories: [
+        ...before.histories,
+        { ...history("y", "clear"), isRelated: true, isUndecided: round % 4 < 2 },
+      ],
+      contents: Object.fromEntries(contents),
+    });
+    assert.deepEqual(start, planRecovery(before));
+    const lost = [...new Set(log + x)].filter((order) => !kept.includes(order));
+    assert.deepEqual(
+      [back?.served, back?.keeps.orders, back?.loses.orders],
+      ["log", kept.length, lost.length],
+    );
+  }
+});

@@ -23,6 +23,8 @@ export interface Contents extends Count {
   readonly givenUpBy?: Readonly<Record<string, Sales>>;
   /** The related sources that lack a change of this one, such as a sale or a revocation, and have not given it up. */
   readonly exceeds?: readonly string[];
+  /** For an undecided history, how many changes of each kind in its feed the local market lacks. */
+  readonly lacked?: Readonly<Record<string, number>> | undefined;
   /** Where an archived history ended when it was counted. */
   readonly lastIndex?: number;
   /** What an archived history holds at `Facts.untilMs`, if it can be restored to that time. */
@@ -40,10 +42,20 @@ export interface History {
   readonly isOwn: boolean;
   /** Whether the local data has all of it. */
   readonly isContinued?: boolean;
-  /** `missing`: it has sales that the market lacks, and nobody has accepted their loss. */
+  /**
+   * - `clear`: the market has its sales, or has given them up.
+   * - `missing`: it has sales that the market lacks, and nobody has given them up.
+   * - `successor-ran`: it is a restore of this market, and has run since this one did.
+   */
   readonly verdict: "clear" | "missing" | "successor-ran" | "unchecked";
   /** The value of `--ignore-archived` that gives this history up. */
   readonly accept: string;
+  /** Whether it has a common beginning with the local market. Only `recover` sets this and the following fields. */
+  readonly isRelated?: boolean;
+  /** Whether it is `clear`, but has changes other than sales that the market lacks, and has not given up. */
+  readonly isUndecided?: boolean;
+  /** For an undecided history, the values of `--ignore-archived` that give it up as far as it was compared. */
+  readonly ends?: readonly string[];
 }
 
 export interface Facts {
@@ -75,6 +87,8 @@ export interface Choice {
   readonly served?: string;
   /** The related sources that are treated as test copies: nothing of that is done for them. */
   readonly ignores?: readonly string[];
+  /** When going back to another history, the locations of all histories whose erasures and revocations are repeated. */
+  readonly protects?: readonly string[];
   readonly untilMs?: number;
   readonly keeps: Count;
   readonly loses: Count;
@@ -95,9 +109,13 @@ export interface Plan {
     | "no-database"
     | "no-majority"
     | "unconfirmed";
+  /** The ways out of a refusal or a loss. With `--until`, the restores of the market's own and the disputed histories. */
   readonly choices: readonly Choice[];
+  /** Choices that no start needs: going back to a related history, and deciding on an undecided one. */
+  readonly otherChoices?: readonly Choice[];
 }
 
+/** Whether the history keeps a stopped market from starting until the operator chooses. */
 export const isDisputed = ({ verdict }: History): boolean =>
   verdict === "missing" || verdict === "successor-ran";
 
@@ -114,11 +132,29 @@ const isPartlyUnread = ({ archive, histories }: Facts): boolean =>
 export const canContinue = ({ log, contents, lacksMajority }: Facts): boolean =>
   !lacksMajority && (log === "running" || "log" in contents);
 
+/** Whether a start can do without the history: it is not the market's own, and no sales of it are missing. */
+export const isOptional = ({ isOwn, verdict }: History): boolean => !isOwn && verdict === "clear";
+
+export const undecidedLocations = ({ histories }: Facts): readonly string[] =>
+  histories.filter(({ isUndecided }) => isUndecided).map(({ location }) => location);
+
+/** The facts from which `Plan.choices` follow. What is optional must change neither their ids nor their counts. */
+export function withoutOptional(facts: Facts): Facts {
+  const optional = facts.histories.filter(isOptional).map(({ location }) => location);
+  const needed = Object.entries(facts.contents).filter(([source]) => !optional.includes(source));
+  return { ...facts, contents: Object.fromEntries(needed) };
+}
+
+/** The local source with the market's newest state. */
+const localSourceOf = ({ disk, contents }: Facts): "disk" | "log" =>
+  disk === "ahead-of-log" || !contents.log ? "disk" : "log";
+
 export function planRecovery(facts: Facts): Plan {
-  const plan = planStart(facts);
-  return facts.untilMs === undefined
-    ? plan
-    : { ...plan, choices: facts.log === "running" ? [] : offerEarlierTime(facts) };
+  const [needed, isStopped] = [withoutOptional(facts), facts.log !== "running"];
+  const plan = planStart(needed);
+  const choices = facts.untilMs === undefined ? plan.choices : isStopped ? offerEarlierTime(needed) : [];
+  const otherChoices = [...(isStopped ? offerWaysBack(facts) : []), ...offerToStay(facts, plan)];
+  return { ...plan, choices, ...(otherChoices.length > 0 && { otherChoices }) };
 }
 
 /** The first rule that applies decides. */
@@ -249,8 +285,8 @@ function offerRestore(facts: Facts, source: string, served?: string): Choice {
 
 /** The restores of `--until`. The local data may have later entries of the history, which are then dropped with it. */
 export function offerEarlierTime(facts: Facts): readonly Choice[] {
-  const { histories, contents, disk, untilMs, undo } = facts;
-  const local = disk === "ahead-of-log" || !contents.log ? "disk" : "log";
+  const { histories, contents, untilMs, undo } = facts;
+  const local = localSourceOf(facts);
   return histories.flatMap(({ location, isContinued }) => {
     const [all, kept] = [contents[location], contents[location]?.atUntil];
     if (all === undefined || kept === undefined || untilMs === undefined) return [];
@@ -264,6 +300,71 @@ export function offerEarlierTime(facts: Facts): readonly Choice[] {
       loses: { orders: lost("orders"), others: lost("others"), isExact: whole.loses.isExact && all.isExact },
     };
   });
+}
+
+/** Offers each related history that the market has left, whole or up to `--until`, in place of the present one. */
+export function offerWaysBack(facts: Facts): readonly Choice[] {
+  const { histories, contents, untilMs, undo = [] } = facts;
+  const related = histories.filter(({ isRelated }) => isRelated);
+  const own = related.find(({ isContinued }) => isContinued)?.location ?? "";
+  const served = [localSourceOf(facts), own].find((source) => source in contents);
+  const tests = undo.flatMap((value) => value.split(",")).map((word) => word.trim());
+  return related.flatMap(({ location: source, verdict, isContinued }) => {
+    const [then, ownThen] = [contents[source]?.atUntil, contents[own]?.atUntil];
+    const kept = untilMs === undefined ? contents[source] : then;
+    // A time before the fork is already offered as a time of the market's own history.
+    const isOwnTime = then !== undefined && then.atMs === ownThen?.atMs && then.position === ownThen.position;
+    if (verdict !== "clear" || isContinued || kept === undefined || isOwnTime) return [];
+    const protects = related
+      .filter(({ id, location }) => location === source || location === own || !tests.includes(id))
+      .map(({ location }) => location);
+    const counts = countWayBack(facts, source, kept);
+    return {
+      id: choiceId("restore-archive", source, served, protects.toSorted(), counts, untilMs, undo),
+      action: "restore-archive",
+      source,
+      ...(served !== undefined && { served }),
+      ...(untilMs !== undefined && { untilMs }),
+      protects,
+      ...counts,
+      accepts: [],
+    };
+  });
+}
+
+/**
+ * Counts as if `source` ended with `kept`, and had given nothing up. After going from A to B and back, B has given up
+ * orders that the market has again, and a second way to B loses them again.
+ */
+function countWayBack(facts: Facts, source: string, kept: Sales): Pick<Choice, "keeps" | "loses"> {
+  const cut = (sales: Sales | undefined): Sales => ({
+    orders: Math.min(kept.orders, sales?.orders ?? 0),
+    others: Math.min(kept.others, sales?.others ?? 0),
+  });
+  const contents = Object.entries(facts.contents).map(([name, each]): [string, Contents] => {
+    const shared = { ...each.shared, [source]: cut(each.shared[source]) };
+    return [name, { ...each, ...(name === source && cut(each)), shared, givenUpBy: {} }];
+  });
+  return countOutcome({ ...facts, contents: Object.fromEntries(contents) }, source);
+}
+
+/** Offers to keep the log's history, and to give up the undecided ones: one as having served, or all as test copies. */
+function offerToStay(facts: Facts, { reason, choices }: Plan): readonly Choice[] {
+  const ignores = undecidedLocations(facts);
+  if (ignores.length === 0 || facts.untilMs !== undefined || reason === "log-lost") return [];
+  const needed = withoutOptional(facts);
+  const restores = ignores
+    .filter((served) => facts.log !== "running" && "log" in facts.contents && served in facts.contents)
+    .map((served) => offerRestore(needed, "log", served))
+    .filter(({ id }) => !choices.some((offered) => offered.id === id));
+  if (!canContinue(facts) || facts.histories.some(isDisputed)) return restores;
+  // Whatever those histories sell later must still refuse a start, so they are given up only to their present ends.
+  const accepts = facts.histories.flatMap(({ ends = [] }) => ends);
+  const counts = countOutcome(needed, "log");
+  return [
+    ...restores,
+    { id: choiceId("continue", ignores), action: "continue", ...counts, accepts, ignores },
+  ];
 }
 
 /** The sources with a change that none of `kept` has. What is only a part of the log or the disk is left out. */

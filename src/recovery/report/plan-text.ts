@@ -1,4 +1,5 @@
 /** The report before a choice: puts the plan into words, as the refusal of a start or as the output of `recover`. */
+
 import { present, unreachable } from "../../lib/assert.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
@@ -8,6 +9,7 @@ import {
   describeMissingSales,
   hasDefiniteMissingSales,
 } from "../../storage/archive/comparison/record-findings.ts";
+import { mayHaveSold } from "../../storage/archive/reading/earlier-markets.ts";
 import { describeOrderCount, formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
 import {
@@ -18,8 +20,11 @@ import {
   isLocal,
   localSources,
   offerEarlierTime,
+  offerWaysBack,
   type Plan,
   sourceOf,
+  undecidedLocations,
+  withoutOptional,
 } from "../plan/plan.ts";
 import { deploymentOf } from "../survey/start-context.ts";
 import type { Survey } from "../survey/survey.ts";
@@ -170,9 +175,15 @@ function describeAction(choice: Choice, { contents, disk, log }: Facts): readonl
     ];
   const { untilMs, atUntil } = contents[source] ?? {};
   const restore = `Restore ${sourceName(source)}${untilMs === undefined ? "" : `, which is damaged after ${isoTime(untilMs)}`}`;
+  const time = atUntil ? `, as of ${isoTime(atUntil.atMs)} (position ${atUntil.position})` : "";
+  if (choice.protects && served)
+    return [
+      `${restore}${time}, and give up the market's present history.`,
+      "Lists the orders that it drops. Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
+    ];
   if (atUntil)
     return [
-      `${restore}, as of ${isoTime(atUntil.atMs)} (position ${atUntil.position}).`,
+      `${restore}${time}.`,
       `Drops and lists the orders from number ${atUntil.nextOrder} on. Later revocations and erasures stay, and so do shipments and refunds that --undo does not name.`,
     ];
   if (served === undefined) return [`${restore}.`];
@@ -182,33 +193,59 @@ function describeAction(choice: Choice, { contents, disk, log }: Facts): readonl
   ];
 }
 
-function describeChoice(choice: Choice, facts: Facts): string {
-  const { action, keeps, loses, accepts, ignores = [] } = choice;
-  const [source, sources] = [sourceOf(choice), action === "create" ? [] : Object.keys(facts.contents)];
+/** Counts the orders that earlier choices gave up: those that this choice brings back, and those that stay dropped. */
+function countGivenUpEarlier(choice: Choice, facts: Facts): { revived: number; dropped: number } {
+  const [{ action, keeps, protects, served = "" }, source] = [choice, sourceOf(choice)];
+  if (protects)
+    return { revived: keeps.orders - (facts.contents[served]?.shared[source] ?? keeps).orders, dropped: 0 };
+  const { contents } = withoutOptional(facts);
+  const sources = action === "create" ? [] : Object.keys(contents);
   const givenUp = (of: string, by: string, most = Number.POSITIVE_INFINITY): number =>
-    Math.min(most, facts.contents[of]?.givenUpBy?.[by]?.orders ?? 0) -
-    (facts.contents[of]?.shared[by]?.orders ?? 0);
-  const revived = Math.max(0, ...sources.map((other) => givenUp(source, other, keeps.orders)));
-  const dropped = Math.max(0, ...sources.map((other) => givenUp(other, source)));
+    Math.min(most, contents[of]?.givenUpBy?.[by]?.orders ?? 0) - (contents[of]?.shared[by]?.orders ?? 0);
+  return {
+    revived: Math.max(0, ...sources.map((other) => givenUp(source, other, keeps.orders))),
+    dropped: Math.max(0, ...sources.map((other) => givenUp(other, source))),
+  };
+}
+
+function describeChoice(choice: Choice, facts: Facts): string {
+  const { action, keeps, loses, accepts, source, served, ignores = [], protects = [] } = choice;
+  const { revived, dropped } = countGivenUpEarlier(choice, facts);
+  const alsoProtected = facts.histories.filter(
+    ({ location, isContinued }) => protects.includes(location) && location !== source && !isContinued,
+  );
+  // A restore gives up every other history, so also the undecided ones that it does not read.
+  const unread = action.startsWith("restore")
+    ? undecidedLocations(facts).filter((each) => ![source, served, ...protects].includes(each))
+    : [];
   const repeated =
-    choice.served !== undefined || choice.untilMs !== undefined ? ", except those that it carries over" : "";
+    served !== undefined || choice.untilMs !== undefined ? ", except those that it carries over" : "";
   const others =
     loses.others > 0
       ? `, and up to ${loses.others} of the holds, shipments, refunds and cancellations${repeated}`
       : "";
-  const later = accepts.length > 0 ? " Later sales of a copy that still runs are given up too." : "";
+  const later =
+    accepts.length > 0 && facts.histories.some(isDisputed)
+      ? " Later sales of a copy that still runs are given up too."
+      : "";
   return [
     ...describeAction(choice, facts),
-    ...ignores.map(
+    ...[...new Set([...ignores, ...unread])].map(
       (other) =>
         `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
+    ),
+    ...alsoProtected.map(
+      ({ id, location }) =>
+        `Repeats the erasures and revocations of ${location} too. If that was a test, add --undo ${id}.`,
     ),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
       ? [`Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`]
       : []),
     ...(revived > 0
-      ? [`Brings back ${countWithNoun(revived, "order")} that a restore or a choice dropped.`]
+      ? [
+          `Brings back ${countWithNoun(revived, "order")} that a restore or a choice dropped. Check their payments before you ship: you may have refunded them.`,
+        ]
       : []),
   ]
     .map((line) => `      ${line}`)
@@ -229,9 +266,69 @@ function describeOutlook({ facts, losses, start }: Survey, { step, reason }: Pla
     : steps[step];
 }
 
+function describeUndecided(facts: Facts): readonly string[] {
+  return undecidedLocations(facts).map((location) => {
+    const lacked = facts.contents[location]?.lacked;
+    const counts = Object.entries(lacked ?? {}).map(([kind, count]) => `${count} ${kind}`);
+    const details = lacked ? `: ${counts.join(", ") || "requests that the feed does not show"}` : "";
+    return `${location} has changes that this market lacks${details}. Every start warns until you choose.`;
+  });
+}
+
+/** Lists the histories that do not hinder a start, with their times, by which the operator tells them apart. */
+function listClearHistories({ facts, summaries = [], start }: Survey): readonly string[] {
+  const related = summaries.filter(({ location }) =>
+    facts.histories.some((each) => each.isRelated && each.location === location),
+  );
+  const separate = summaries.filter((each) => !related.includes(each) && mayHaveSold(each));
+  return [
+    ...(related.length > 0
+      ? [
+          "The market has the sales of these related histories, or has given them up:",
+          formatMarketList(related),
+        ]
+      : []),
+    ...(separate.length > 0
+      ? [
+          `These are other markets of the same name:\n${formatMarketList(separate)}`,
+          `To restore one, stop every host, and run \`bazaar recover\` with an empty --data directory${start.engineUrl ? " and a new ?name= in the log's address" : ""}.`,
+        ]
+      : []),
+  ];
+}
+
+function describeOffer({ facts, start }: Survey, { choices, otherChoices = [] }: Plan): readonly string[] {
+  const all = [...choices, ...otherChoices];
+  if (all.length === 0) return ["There is nothing to choose."];
+  const undecided = undecidedLocations(facts);
+  const waysBack = otherChoices.filter(({ source }) => source !== undefined && !undecided.includes(source));
+  const section = (heading: string, listed: readonly Choice[]): readonly string[] => [
+    ...(listed.length > 0 ? [heading] : []),
+    ...listed
+      .toSorted((a, b) => Number(a.action === "continue") - Number(b.action === "continue"))
+      .map((choice) => `  --choose ${choice.id}\n${describeChoice(choice, facts)}`),
+  ];
+  const lines = [
+    ...section(
+      "Choose the history that served your customers, and repeat this command with its flag. Stop the others: they may be copies or trials.",
+      all.filter((choice) => !waysBack.includes(choice)),
+    ),
+    ...section("To go back to another history, repeat this command with its flag.", waysBack),
+    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers, unless the choice skips them.",
+  ];
+  if (!all.some(({ action }) => action.startsWith("restore"))) return lines;
+  lines.push(
+    "Before a restore, end every host of the old market, also paused ones: both would sell the same units.",
+  );
+  if (start.engineUrl !== undefined && facts.disk === "empty")
+    lines.push(
+      "In a one-off container, mount a volume at --data first, to keep reports such as dropped-orders.csv.",
+    );
+  return lines;
+}
+
 export function reportText(survey: Survey, plan: Plan): string {
-  const { reason, choices } = plan;
-  const { facts, settled = [] } = survey;
+  const [{ reason }, { facts }] = [plan, survey];
   const holds = (source: "disk" | "log"): string =>
     localSources(facts).includes(source) ? `; ${describeOrderCount(facts.contents[source])}` : "";
   const sources = [
@@ -242,32 +339,21 @@ export function reportText(survey: Survey, plan: Plan): string {
       .filter(({ verdict, location }) => verdict !== "clear" || facts.contents[location])
       .map(({ location }) => `         ${location}  ${describeOrderCount(facts.contents[location])}`),
   ];
-  const previews = facts.log === "running" ? offerEarlierTime(facts) : [];
+  const previews =
+    facts.log === "running" && facts.untilMs !== undefined
+      ? [...offerEarlierTime(withoutOptional(facts)), ...offerWaysBack(facts)]
+      : [];
+  const hasWayBack = facts.histories.some(({ isRelated, isContinued }) => isRelated && !isContinued);
   const decision = [
     ...(reason ? explainReason(survey, reason, { skipsRecover: true }) : []),
     describeOutlook(survey, plan),
+    ...describeUndecided(facts),
     ...previews.map((choice) => describeChoice(choice, facts)),
-    ...((reason || previews.length > 0) && facts.log === "running"
+    ...((reason || hasWayBack || previews.length > 0) && facts.log === "running"
       ? ["To be offered a restore, stop every host first."]
       : []),
   ];
-  const offer = [
-    "Choose the history that served your customers, and repeat this command with its flag. Stop the others: they may be copies or trials.",
-    ...choices
-      .toSorted((a, b) => Number(a.action === "continue") - Number(b.action === "continue"))
-      .map((choice) => `  --choose ${choice.id}\n${describeChoice(choice, facts)}`),
-    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers, unless the choice skips them.",
-    ...(choices.some(({ action }) => action.startsWith("restore"))
-      ? [
-          "Before a restore, end every host of the old market, also paused ones: both would sell the same units.",
-        ]
-      : []),
-  ];
-  const paragraphs = [sources, decision, choices.length > 0 ? offer : ["There is nothing to choose."]];
-  if (settled.length > 0)
-    paragraphs.push([
-      `The market has the sales of these archived histories, or has given them up:\n${formatMarketList(settled)}`,
-      `To go back to one, stop every host, and run \`bazaar recover\` with an empty --data directory${survey.start.engineUrl ? " and a new ?name= in the log's address" : ""}.`,
-    ]);
-  return `${paragraphs.map((lines) => lines.join("\n")).join("\n\n")}\nNo orders or stock were changed.\n`;
+  const paragraphs = [sources, decision, listClearHistories(survey), describeOffer(survey, plan)];
+  const text = paragraphs.map((lines) => lines.join("\n")).filter(Boolean);
+  return `${text.join("\n\n")}\nNo orders or stock were changed.\n`;
 }

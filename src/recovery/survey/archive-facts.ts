@@ -5,20 +5,23 @@ import { dirname } from "node:path";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { systemErrorCode } from "../../lib/failure.ts";
 import { within } from "../../lib/waiting.ts";
+import { originOf } from "../../processes/inspection/market-origin.ts";
 import { type ComparisonFinding, compareArchive } from "../../storage/archive/comparison/compare-archive.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { listArchiveEnd } from "../../storage/archive/comparison/compare-log.ts";
 import { readStartNote } from "../../storage/archive/comparison/comparison-notes.ts";
+import { isUndecided } from "../../storage/archive/comparison/other-changes.ts";
 import { lastArchivedIndex, lastArchivedTimeMs } from "../../storage/archive/maintenance/inventory.ts";
 import { DirectoryObjects } from "../../storage/archive/objects/directory-objects.ts";
 import { openArchiveWithTimeout } from "../../storage/archive/objects/impatient-archive.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { listWholeFolders, splitIntoHistories } from "../../storage/archive/reading/market-summary.ts";
+import { areRelated, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { lastArchiveDirectory } from "../../storage/archive/shipping/start-archiver.ts";
 import { markOf } from "../../storage/archive/timelines/marks.ts";
-import type { Facts, History } from "../plan/plan.ts";
+import { type Facts, type History, isDisputed } from "../plan/plan.ts";
 import type { Survey } from "./survey.ts";
 
 const statTimeoutMs = 1_000;
@@ -67,6 +70,26 @@ export async function listHistoryEnds(archive: string): Promise<ReadonlyMap<stri
         );
     }
   return ends;
+}
+
+/** Adds what only `recover` needs to know: which histories are related to the local market, and which are undecided. */
+export async function relateHistories(
+  { start, cluster, facts, findings, earlier, ignored }: Survey,
+  listedEnds: ReadonlyMap<string, readonly string[]> | undefined,
+): Promise<readonly History[]> {
+  const relate = async (history: History): Promise<History> => {
+    const finding = [...findings, ...earlier].find(
+      ({ location, objects }) => objects && location === history.location,
+    );
+    if (cluster === undefined || finding?.objects === undefined) return history;
+    const origin = await readArchivedOrigin(finding.objects).catch(() => undefined);
+    const isRelated = origin?.market === start.name && areRelated(originOf(cluster), origin);
+    const ends = listedEnds?.get(history.location);
+    const needsChoice =
+      ends && !isDisputed(history) && (await isUndecided(openArchiveNotes(start.data), finding, ignored));
+    return { ...history, isRelated, ...(needsChoice && { isUndecided: true, ends }) };
+  };
+  return await Promise.all(facts.histories.map(relate));
 }
 
 function toHistory(

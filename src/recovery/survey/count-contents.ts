@@ -16,10 +16,12 @@ import { replayInMemory } from "../../storage/archive/reading/market-summary.ts"
 import {
   type NewestState,
   readChangesAfter,
+  type ScratchOptions,
   withNewestState,
   withScratchStore,
 } from "../../storage/archive/reading/newest-state.ts";
 import { areRelated } from "../../storage/archive/reading/related-histories.ts";
+import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import {
   type ArchiveRestoreOptions,
@@ -27,7 +29,15 @@ import {
   replayToRestorePoint,
 } from "../carry-over/restore-archive.ts";
 import { parseUndoFlag } from "../carry-over/undo-flag.ts";
-import { type Contents, type Facts, isDisputed, localSources, type Sales } from "../plan/plan.ts";
+import {
+  type Contents,
+  type Facts,
+  type History,
+  isLocal,
+  isOptional,
+  localSources,
+  type Sales,
+} from "../plan/plan.ts";
 import { createFullDiskNotifier } from "../sources/restore-progress.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
 import { buildLogState } from "./log-state.ts";
@@ -37,14 +47,13 @@ import type { Survey } from "./survey.ts";
 
 type Say = (line: string) => void;
 type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
-type CountOptions = { readonly scratch: string; readonly untilMs: number | undefined; readonly say: Say };
 /** `changes` are all rows of the feed, whether they are sales or not. */
 type Kind = keyof Sales | "changes";
 
 /** A source's sales in order. Each is marked by its time and position, because copies reuse positions at other times. */
 type SaleMarks = Readonly<Record<Kind, MarkList>>;
 
-interface MarkedSource extends Pick<Contents, "untilMs" | "lastIndex" | "atUntil"> {
+interface MarkedSource extends Pick<Contents, "untilMs" | "lastIndex" | "atUntil" | "lacked"> {
   readonly marks: SaleMarks;
   /** By source, the beginning of this history that it has given up. */
   readonly givenUp?: ReadonlyMap<string, SaleMarks>;
@@ -52,6 +61,10 @@ interface MarkedSource extends Pick<Contents, "untilMs" | "lastIndex" | "atUntil
 
 /** All sources are replayed in the same place, so that the disk needs room for only one more database. */
 const replayDirectory = (scratch: string): string => join(scratch, "replay");
+const replayRoom = (scratch: string): ScratchOptions => ({
+  scratch: replayDirectory(scratch),
+  onFull: createFullDiskNotifier(scratch),
+});
 
 /**
  * Replays one source at a time in `scratch`. A source that cannot be read is reported, and left out. Throws
@@ -66,33 +79,57 @@ export async function countContents(
   const { facts } = survey;
   const { untilMs, undo = [] } = facts;
   parseUndoFlag(undo);
-  const archived = facts.histories.filter(
-    (each) => isDisputed(each) || (each.isOwn && each.verdict === "clear"),
-  );
+  const archived = facts.histories.filter((history) => needsCount(history, facts));
+  const optional = archived.filter(isOptional).map(({ location }) => location);
+  const sources = [...localSources(facts), ...archived.map(({ location }) => location)];
   const origins = new Map<string, SourceOrigin | undefined>();
-  for (const source of [...localSources(facts), ...archived.map(({ location }) => location)])
+  for (const source of sources)
     origins.set(source, await readSourceOrigin(source, survey).catch(() => undefined));
-  const read = async (source: string): Promise<MarkedSource> => {
-    if (source === "disk") return await markDatabase(scratch, local.newest?.database);
-    if (source !== "log") return await markHistory(source, origins, { scratch, untilMs, say });
-    const { directory } = await buildLogState(survey, local, replayDirectory(scratch), say);
-    const database = openReadOnlyView(directory);
-    return await markDatabase(scratch, database).finally(() => database?.close());
-  };
   const marked = new Map<string, MarkedSource>();
+  const timeProblems: string[] = [];
+  const read = async (source: string): Promise<MarkedSource | undefined> => {
+    if (source === "disk") return await markDatabase(scratch, local.newest?.database);
+    if (source === "log") {
+      const { directory } = await buildLogState(survey, local, replayDirectory(scratch), say);
+      const database = openReadOnlyView(directory);
+      return await markDatabase(scratch, database).finally(() => database?.close());
+    }
+    const archive = await findArchivedMarket(source);
+    let atUntil: Contents["atUntil"];
+    if (untilMs !== undefined) {
+      const restore = { ...replayRoom(scratch), archive, untilMs, warn: say };
+      atUntil = await countAtTime(restore, (problem) => timeProblems.push(`${source}: ${problem}`));
+      if (atUntil === undefined && optional.includes(source)) return undefined;
+    }
+    const isUndecided = archived.some((each) => each.location === source && each.isUndecided);
+    const localMarks = [...marked].flatMap(([name, { marks }]) =>
+      isUndecided && isLocal(name) ? marks : [],
+    );
+    // What was given up of an optional history must not lessen the losses that other choices show.
+    const compared: SourceOrigins = optional.includes(source) ? new Map() : origins;
+    return { ...(await markHistory(source, archive, compared, scratch, localMarks)), atUntil };
+  };
   for (const source of origins.keys()) {
     say(`counting the orders: ${source}`);
     await read(source).then(
-      (marks) => marked.set(source, marks),
+      (marks) => marks && marked.set(source, marks),
       ({ message }: Error) => say(`They cannot be counted: ${message}`),
     );
   }
-  if (untilMs !== undefined && ![...marked.values()].some(({ atUntil }) => atUntil))
+  if (untilMs !== undefined && ![...marked.values()].some(({ atUntil }) => atUntil)) {
+    for (const problem of timeProblems) say(problem);
     throw usageFailure(
       `No archived history of this market can be restored to ${isoTime(untilMs)}. No orders or stock were changed.`,
-      "Check --until and --archive. For a time before the market's last restore, run this command with an empty --data directory.",
+      "Check --until and --archive.",
     );
+  }
   return compareSources([...marked], origins);
+}
+
+/** A running market is offered no way back, so it is spared the replays that only those choices need. */
+function needsCount(history: History, { log, untilMs }: Facts): boolean {
+  if (!isOptional(history)) return history.verdict !== "unchecked";
+  return !!history.isRelated && (log !== "running" || untilMs !== undefined || !!history.isUndecided);
 }
 
 function compareSources(
@@ -157,15 +194,14 @@ const markDatabase = async (scratch: string, database: ReadOnlyView | undefined)
   marks: await markSales(scratch, database && { store: database, market: database }),
 });
 
+/** With `localMarks`, it also counts the changes that none of those sources has. */
 async function markHistory(
   location: string,
+  archive: ArchivedMarket,
   origins: SourceOrigins,
-  { scratch, untilMs, say }: CountOptions,
+  scratch: string,
+  localMarks: readonly SaleMarks[],
 ): Promise<MarkedSource> {
-  const archive = await findArchivedMarket(location);
-  const room = { scratch: replayDirectory(scratch), onFull: createFullDiskNotifier(scratch) };
-  const atUntil =
-    untilMs === undefined ? undefined : await countAtTime({ ...room, archive, untilMs, warn: say });
   const mark = async (end: NewestState): Promise<MarkedSource> => {
     const givenUp = new Map<string, SaleMarks>();
     for (const [name, other] of origins) {
@@ -176,15 +212,28 @@ async function markHistory(
     const damagedMs = end.problem === undefined ? undefined : end.atMs;
     const lastIndex = lastArchivedIndex(archive.inventory);
     const marks = await markSales(scratch, end, damagedMs);
-    return { marks, untilMs: damagedMs, lastIndex, atUntil, givenUp };
+    const shared = localMarks.map(({ changes }) => changes.commonPrefixLength(marks.changes));
+    const lacked = shared.length > 0 ? await countKinds(end, Math.max(...shared)) : undefined;
+    return { marks, untilMs: damagedMs, lastIndex, givenUp, lacked };
   };
   const newest = archive.inventory.copies.at(-1);
   const small = newest && (await replayInMemory(archive, newest));
-  return await (small ? mark(small) : withNewestState(archive, room, mark));
+  return await (small ? mark(small) : withNewestState(archive, replayRoom(scratch), mark));
+}
+
+/** Counts the feed's changes by kind, after its first `sharedRows` rows. `acted` only says who made a change. */
+async function countKinds(end: NewestState, sharedRows: number): Promise<Contents["lacked"]> {
+  const counts: Record<string, number> = {};
+  let rows = 0;
+  for await (const row of readChangesAfter(end, position(0))) {
+    if (++rows <= sharedRows || isFromRestore(row)) continue;
+    for (const { kind } of row.changes) if (kind !== "acted") counts[kind] = (counts[kind] ?? 0) + 1;
+  }
+  return counts;
 }
 
 /** Replays as the restore will, because the times of the changes may come from a wrong clock. */
-async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["atUntil"]> {
+async function countAtTime(restore: ArchiveRestoreOptions, onProblem: Say): Promise<Contents["atUntil"]> {
   const spans = restorableSpans(restore.archive.inventory);
   try {
     if (spans.every(({ toMs }) => toMs < restore.untilMs)) throw usageFailure("It ends before that time.");
@@ -197,7 +246,7 @@ async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["at
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     const times = spans.map(({ fromMs, toMs }) => ` It reaches from ${isoTime(fromMs)} to ${isoTime(toMs)}.`);
-    restore.warn(error.message + times.join(""));
+    onProblem(error.message + times.join(""));
     return undefined;
   }
 }

@@ -4,10 +4,10 @@ import { basename, join } from "node:path";
 import { originOf } from "../../processes/inspection/market-origin.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
-import { mayHaveSold, summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
+import { summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
 import { isDisputed } from "../plan/plan.ts";
 import { readAccepted } from "./accepted-losses.ts";
-import { examineArchive, listHistoryEnds } from "./archive-facts.ts";
+import { examineArchive, listHistoryEnds, relateHistories } from "./archive-facts.ts";
 import { lacksMajority, withLocalReplicas } from "./local-replicas.ts";
 import { loadEngineAccess } from "./start-context.ts";
 import type { Inquiry, Survey } from "./survey.ts";
@@ -61,11 +61,13 @@ export function examineSources(
         ? await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined)
         : undefined,
     );
+    const related = { ...facts, histories: await relateHistories(survey, listed) };
+    const contents = await countContents({ ...survey, facts: related }, local, scratch, say);
     return {
       ...survey,
       ends,
-      settled: (await Promise.all(summaries)).filter((each) => each !== undefined).filter(mayHaveSold),
-      facts: { ...facts, contents: await countContents(survey, local, scratch, say) },
+      summaries: (await Promise.all(summaries)).filter((each) => each !== undefined),
+      facts: { ...related, contents },
     };
   });
 }

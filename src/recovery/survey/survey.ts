@@ -32,7 +32,7 @@ export interface Survey {
   /** For `recover`, where the compared histories ended, as `ID@INDEX`. A restore gives up nothing beyond. */
   readonly ends?: readonly string[];
   /** For `recover`, the other histories of this name whose sales the market has, or has given up. */
-  readonly settled?: readonly MarketSummary[];
+  readonly summaries?: readonly MarketSummary[];
   /** The name of the replica that has the newest database. */
   readonly newestReplica?: string | undefined;
 }

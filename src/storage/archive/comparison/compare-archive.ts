@@ -204,7 +204,10 @@ async function examineOwnHistory(
   if (!isForked && (await readFolderNote(notes, folder)).clearThrough === end)
     return { verdict: nothingMissingVerdict };
   const outcome = await compareOwnFolder(folder, listed, data, isForked, { sharedIndex, acceptedIndex: 0 });
-  return { ...outcome, end, acceptWhole };
+  // Until the market archives a history of its own, each tick of a copy has the same changes compared again.
+  const lastChange = outcome.verdict.kind === "clear" && outcome.verdict.lastChange;
+  const isAcknowledged = lastChange && lastChange in (await readAcceptedLosses(notes).catch(() => ({})));
+  return { ...outcome, ...(isAcknowledged && { verdict: nothingMissingVerdict }), end, acceptWhole };
 }
 
 /** Counts what another history of this market has sold since it forked from the local one. */

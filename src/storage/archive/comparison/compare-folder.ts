@@ -27,9 +27,11 @@ import {
   type KnownChanges,
   type MissingSales,
 } from "./missing-sales.ts";
+import { findLastChange } from "./other-changes.ts";
 
 export type FolderVerdict =
-  | { readonly kind: "clear"; readonly isNewerRestore?: boolean }
+  /** No sales are missing. If other changes are, `lastChange` is the mark of the last one (other-changes.ts). */
+  | { readonly kind: "clear"; readonly isNewerRestore?: boolean; readonly lastChange?: string }
   | { readonly kind: "unchecked"; readonly reason: string }
   /** The folder has sales that the local data lacks, and their histories are or may be related. */
   | { readonly kind: "missing"; readonly sales: MissingSales }
@@ -59,6 +61,19 @@ export interface LocalData {
 }
 
 export const nothingMissingVerdict: FolderVerdict = { kind: "clear" };
+
+/**
+ * The verdict on a history without missing sales. The market lacks the entries after `index` from the time `fromMs` on,
+ * or none if that is `undefined`.
+ */
+async function clearVerdict(
+  archive: ArchivedMarket,
+  index: number,
+  fromMs: number | undefined,
+): Promise<FolderVerdict> {
+  const lastChange = fromMs === undefined ? undefined : await findLastChange(archive, index, fromMs);
+  return lastChange === undefined ? nothingMissingVerdict : { kind: "clear", lastChange };
+}
 
 /** Turns an error into the verdict "unchecked": a failed comparison must not keep the market from starting. */
 export const uncheckedVerdict = (error: unknown): FolderVerdict => ({
@@ -126,13 +141,14 @@ export async function compareOwnFolder(
       return failed("this host's log has diverged from the log in the archive");
     const archive = await openArchivedMarket(folder);
     if (isForked && after > 0 && (await classifyCommandsAfter(archive, after)) === "harmless")
-      return { verdict: nothingMissingVerdict, isForked };
+      return { verdict: await clearVerdict(archive, after, 0), isForked };
     const has = stopped?.history?.has ?? (() => false);
     const known = { has, hasOriginal: has, carried: {}, sharedIndex, acceptedIndex };
     const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
     if (hasSales(sales)) return { verdict: { kind: "missing", sales }, isForked: true };
     if (sales.problem !== undefined) return failed(sales.problem, sales);
-    return { verdict: nothingMissingVerdict, isForked: isForked || sales.lacksChanges };
+    const verdict = await clearVerdict(archive, after, sales.firstLackedMs);
+    return { verdict, isForked: isForked || sales.lacksChanges };
   } catch (error) {
     return failed(error);
   }
@@ -177,8 +193,13 @@ export async function compareOtherFolder(
   const { objects } = folder;
   if (acceptedIndex > 0) {
     const inventory = { ...end, segments: await listSegments(objects, acceptedIndex) };
-    if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless")
-      return nothingMissingVerdict;
+    if ((await classifyCommandsAfter({ objects, inventory }, acceptedIndex)) === "harmless") {
+      const lastChange = await findLastChange({ objects, inventory }, acceptedIndex);
+      const origin = lastChange && (await readArchivedOrigin(objects).catch(() => undefined));
+      return origin && areRelated(data.origin, origin)
+        ? { kind: "clear", lastChange }
+        : nothingMissingVerdict;
+    }
   }
   const [own, other] = [data.origin, await readArchivedOrigin(objects)];
   if (other === undefined)
@@ -191,9 +212,11 @@ export async function compareOtherFolder(
     if (summary.isExact) return nothingMissingVerdict;
   }
   const verdict = await compareByReplay(folder, data, shared ?? 0, acceptedIndex);
-  const isNewerRestore =
-    shared !== undefined && acceptedIndex === 0 && lastRestoredAtMs(other) > lastRestoredAtMs(own);
-  return verdict.kind === "clear" ? { ...verdict, isNewerRestore } : verdict;
+  if (verdict.kind !== "clear") return verdict;
+  // Of an unrelated market, only sales matter.
+  if (shared === undefined) return nothingMissingVerdict;
+  const isNewerRestore = acceptedIndex === 0 && lastRestoredAtMs(other) > lastRestoredAtMs(own);
+  return { ...verdict, isNewerRestore };
 }
 
 /** When the market was last restored; 0 if it never was. */
@@ -240,7 +263,7 @@ async function compareByReplay(
   };
   const sales = await findMissingSales(archive, known, stopped && (() => stopped.scratchFor(folder)));
   if (hasSales(sales)) return { kind: "missing", sales };
-  if (sales.problem === undefined) return nothingMissingVerdict;
+  if (sales.problem === undefined) return await clearVerdict(archive, acceptedIndex, sales.firstLackedMs);
   const isSelling =
     sales.end.position >= shared &&
     (await classifyCommandsAfter(archive, Math.max(sales.end.index, acceptedIndex))) === "selling";

@@ -56,6 +56,8 @@ export interface KnownChanges {
 export interface ArchiveDifference extends MissingSales {
   /** Whether the local data lacks any archived change at all, including changes that are not sales. */
   readonly lacksChanges: boolean;
+  /** The time of the first such change that no restore has added. */
+  readonly firstLackedMs: number | undefined;
   /** The last log index and the last position that were replayed. */
   readonly end: { readonly index: number; readonly position: number };
 }
@@ -128,7 +130,14 @@ async function countMissingChanges(
     await positionAfterEntry(archive, end, known.sharedIndex ?? 0),
   );
   const after = position(Math.max(shared, await positionAfterEntry(archive, end, known.acceptedIndex)));
+  let firstLackedMs: number | undefined;
+  for await (const row of readChangesAfter(end, after)) {
+    if (isFromRestore(row)) continue;
+    firstLackedMs = row.at;
+    break;
+  }
   return {
+    firstLackedMs,
     ...(await countSales(readChangesAfter(end, after), (row) => isKnownAtOtherPosition(row, known))),
     lacksChanges: !(await readChangesAfter(end, after).next()).done,
     end: { index: last.index, position: market.position },

@@ -4,7 +4,7 @@
  */
 
 import { carriedKinds } from "../../../app/carried-changes.ts";
-import { type Command, type JournalChange, schema } from "../../../app/schema.ts";
+import { type JournalChange, schema } from "../../../app/schema.ts";
 import type { AnyChange, ChangeRow } from "../../../market/changes/change.ts";
 
 /**
@@ -41,5 +41,5 @@ export const isFromRestore = ({ changes }: ChangeRow<JournalChange>): boolean =>
 const routineKinds: readonly string[] = ["start-access", "report-webhooks", "open-session", "acknowledge"];
 
 /** Whether a client or an operator has asked for this command. An idle market has no such commands. */
-export const isRequest = (command: Command): boolean =>
+export const isRequest = (command: { readonly kind: string }): boolean =>
   schema.kindOf(command).from !== "leader" && !routineKinds.includes(command.kind);

@@ -1,0 +1,90 @@
+/** Tests histories that have changes but no sales that the market lacks: it starts, and warns until the operator chooses. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { named } from "../../src/app/fixture.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
+import {
+  acknowledgeWarnings,
+  openArchiveNotes,
+  readUnacknowledgedWarnings,
+} from "../../src/storage/archive/shipping/local-notes.ts";
+import { temporaryDirectory } from "../processes/market.test-support.ts";
+import { BoxOffice } from "./box-office.ts";
+import { request, unrevokedKeys } from "./clients.ts";
+import { findStartupRefusal, runRecover } from "./commands.ts";
+import { OperatorWorld } from "./world.ts";
+
+async function setUp(t: TestContext, kind: "copy" | "restore" = "copy") {
+  const world = new OperatorWorld(temporaryDirectory(t));
+  const market = world.addEmptyDirectory();
+  await world.run(market, ["sold", "archive", "back-up"]);
+  const other =
+    kind === "copy" ? world.copy(market) : await world.restore(present(world.backups[0], "a backup"));
+  await world.run(other, ["idle", "archive"]);
+  const replaceKey = async (): Promise<void> => {
+    const office = await BoxOffice.open(other.path);
+    await office.commit(
+      ...unrevokedKeys(office).map(({ id }) => request("change-key", { key: id, status: "revoked" })),
+      request("add-key", { name: "new", scopes: ["checkout"], nonce: [1, 2, 3, 4] }),
+    );
+    await office.close();
+    await world.run(other, ["archive"]);
+  };
+  const fork = async (): Promise<void> => {
+    const office = await BoxOffice.open(market.path);
+    await office.commit(request("place", { side: "buy", shape: "single", lines: [named("seat 90", 1)] }));
+    await office.close();
+    await world.run(market, ["archive"]);
+    assert.equal((await listHistoriesAt(world.archive)).length, 2);
+  };
+  const startWarns = async (data = market.path): Promise<boolean> => {
+    assert.equal(await findStartupRefusal(data, world.archive), undefined);
+    const warnings = await readUnacknowledgedWarnings(openArchiveNotes(data));
+    return [...warnings.values()].some(({ title }) => title === "has changes that this market lacks");
+  };
+  const choose = async (action: string): Promise<string | undefined> => {
+    const { text, choices, otherChoices = [], choose } = await runRecover(market.path, world.archive);
+    assert.deepEqual(choices, []);
+    assert.match(text, /has changes that this market lacks: .*\d key-/);
+    return await choose(
+      present(
+        otherChoices.find((each) => each.action === action),
+        action,
+      ),
+    );
+  };
+  return { world, market, other, replaceKey, fork, startWarns, choose };
+}
+
+for (const kind of ["copy", "restore"] as const)
+  test(`each edit in a ${kind} warns until it is given up, its ticks never do, and its sale refuses the start`, async (t) => {
+    const { world, market, other, replaceKey, startWarns, choose } = await setUp(t, kind);
+    assert.equal(await startWarns(), false);
+    const acknowledge = () => acknowledgeWarnings(openArchiveNotes(market.path));
+    for (const giveUp of [...(kind === "copy" ? [acknowledge] : []), () => choose("continue")]) {
+      await replaceKey();
+      assert.deepEqual([await startWarns(), await startWarns()], [true, true]);
+      await giveUp();
+      await world.run(other, ["idle", "archive"]);
+      assert.equal(await startWarns(), false);
+    }
+    await world.run(other, ["sold", "archive"]);
+    assert.match(`${await findStartupRefusal(market.path, world.archive)}`, /has sales that the market/);
+  });
+
+for (const action of ["restore-archive", "restore-log"])
+  test(`after a snapshot was put back and has sold, ${action} revokes the key again`, async (t) => {
+    const { replaceKey, fork, startWarns, choose } = await setUp(t);
+    await replaceKey();
+    assert.equal(await startWarns(), true);
+    await fork();
+    assert.equal(await startWarns(), true);
+    const restored = present(await choose(action), "a directory");
+    assert.equal(await startWarns(restored), false);
+    const office = await BoxOffice.open(restored);
+    const names = unrevokedKeys(office).map(({ name }) => name);
+    await office.close();
+    assert.deepEqual(names, action === "restore-archive" ? ["new"] : []);
+  });
