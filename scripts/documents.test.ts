@@ -13,17 +13,17 @@ const markdownPaths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
 const readRepositoryFile = (path: string): string => readFileSync(join(root, path), "utf8");
 const stripCodeBlocks = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
 
-/** The anchors that GitHub gives to a document's headings. */
-function headingAnchors(path: string): ReadonlySet<string> {
-  const headings = stripCodeBlocks(readRepositoryFile(path)).matchAll(/^#+ (.+)$/gm);
-  return new Set(
-    Array.from(headings, ([, text = ""]) =>
-      text
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}\s_-]/gu, "")
-        .replaceAll(" ", "-"),
-    ),
+/** The anchors that GitHub gives to a document's headings, and the aliases that are written as `<a id="…"></a>`. */
+function anchorsOf(path: string): ReadonlySet<string> {
+  const text = stripCodeBlocks(readRepositoryFile(path));
+  const headings = Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading = ""]) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}\s_-]/gu, "")
+      .replaceAll(" ", "-"),
   );
+  const aliases = Array.from(text.matchAll(/<a id="([\w-]+)"><\/a>/g), ([, id = ""]) => id);
+  return new Set([...headings, ...aliases]);
 }
 
 test("every link in the docs points to an existing file, and every anchor to an existing heading", () => {
@@ -34,7 +34,7 @@ test("every link in the docs points to an existing file, and every anchor to an 
       const [file = "", anchor] = target.split("#");
       const linked = file === "" ? path : normalize(join(dirname(path), file));
       const isFound =
-        existsSync(join(root, linked)) && (anchor === undefined || headingAnchors(linked).has(anchor));
+        existsSync(join(root, linked)) && (anchor === undefined || anchorsOf(linked).has(anchor));
       if (!isFound) broken.push(`${path}: ${target}`);
     }
   }
