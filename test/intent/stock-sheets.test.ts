@@ -162,7 +162,7 @@ test("a delivery or a count is right or asks, and true answers make it right", a
   });
   // A trap need not lead to a question, so only a long run is sure to meet every kind.
   if (cases > 400)
-    assert.deepEqual([...asked].sort(), ["hidden", "item", "job", "quantity", "rows", "rows-N"]);
+    assert.deepEqual([...asked].sort(), ["hidden", "item", "job", "quantity", "rows", "rows-N", "units"]);
 });
 
 test("without a job, an import that gives other units than the true ones warns of the cause", async (t) => {

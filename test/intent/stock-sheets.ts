@@ -124,6 +124,7 @@ export function drawSheet(dice: Dice, job: Job, stocks: readonly Stock[], has: R
   if (has.has("hidden")) {
     const isMeant = dice.chance(0.4);
     answers.set("hidden", [isMeant ? "read" : "skip"]);
+    if (job === "count" && !isMeant) answers.set("units", ["confirm"]);
     const at = dice.between(0, rows.length - 1);
     const stray = { stock: dice.pick(stocks), bin: "Z-9", units: dice.between(100, 200), isTrue: false };
     rows.splice(at, isMeant ? 1 : 0, { ...(isMeant ? (rows[at] as Row) : stray), isHidden: true });

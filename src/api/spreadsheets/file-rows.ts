@@ -5,6 +5,7 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { formulaProblem } from "./cells/cell-text.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
 import type { TableRecord } from "./cells/table-records.ts";
+import { totalNamePattern } from "./cells/total-words.ts";
 import type { WarningCollector } from "./cells/warning-collector.ts";
 import { withoutNumberMarker } from "./cells/workbook-cells.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
@@ -41,9 +42,6 @@ interface ReadContext {
   readonly label: RowLabeler | undefined;
 }
 
-const totalRowNamePattern =
-  /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
-
 export function* readRows(
   records: PausableIterable<TableRecord>,
   reading: ReadContext,
@@ -63,7 +61,7 @@ export function* readRows(
     }
     const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
-    if (totalRowNamePattern.test(name + sku) && isSum) {
+    if (totalNamePattern.test(name + sku) && isSum) {
       yield {
         line,
         problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,

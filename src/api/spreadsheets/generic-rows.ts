@@ -39,12 +39,15 @@ export class GenericRowConverter {
   readonly columnIndexesRead: Set<number>;
   /** Whether the file is Bazaar's own export, whose rows need no adjustment. */
   readonly #isExport: boolean;
+  readonly #keepsNames: boolean;
   readonly #rowsByName = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
   readonly #parentKeys = new Set<string>();
   readonly #keysWithoutPrice = new Set<string>();
   #hasVariants = false;
 
-  constructor(header: TableHeader) {
+  /** `keepsNames`: whether the rows only find items, and never name them. */
+  constructor(header: TableHeader, keepsNames = false) {
+    this.#keepsNames = keepsNames;
     this.#header = header;
     this.layout = detectTableLayout(header);
     this.columnIndexesRead = new Set(this.layout.places);
@@ -94,7 +97,7 @@ export class GenericRowConverter {
     // in the file, so the row is refused later instead of being shortened.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
-        note("Rows with different skus have this name, so the sku is added to it.");
+        if (!this.#keepsNames) note("Rows with different skus have this name, so the sku is added to it.");
         identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
         cells.name = appendCodeToName(toSingleLine(withoutNumberMarker(name)), sku, note);
       } else cells.name = shortenWithWarning(name, "name", note);

@@ -128,6 +128,8 @@ const invalidFileCases: readonly (readonly [file: string | Uint8Array, cause: Re
   ["name,price\nA,€5\n", /^2: The price "€5" is not in USD/],
   ["name,price\nA,1.999\nB,1.5\n", /^2: The price "1.999" has more than 2 decimals/],
   ["name,price\nA,12.5\nB,12. Mai\n", /^3: .*looks like a date/],
+  ["name,price\nA,12.5\nB,Dec 50\n", /^3: .*looks like a date/],
+  ["name,quantity\nA,12\nB,about 50\n", /^3: .*is not a number/],
   ["name,price\nA,#REF!\n", /spreadsheet's error/],
   ['name,price\nA,1.5\nB,"3,5"\nC,"1,234"\n', /^4: "1,234" may be 1234 or 1.234/],
   ["name,quantity,quantity @ Default\nA,1,2\n", /^2: The row has two quantities for "Default"/],

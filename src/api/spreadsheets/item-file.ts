@@ -106,7 +106,7 @@ export interface ItemFile {
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
   readonly doubts: readonly string[];
-  /** The unanswered doubts that `openItemFile` has about the job, the quantity's column and hidden rows. */
+  /** The unanswered doubts that `openItemFile` has about the job, the quantities and hidden rows. */
   readonly questions: readonly Doubt[];
   /** Collects warnings while the rows are read. */
   readonly notes: WarningCollector;
@@ -164,7 +164,7 @@ export async function readItemTable(
     skipUnknown = false,
     isDelivery = false,
   } = options;
-  const isStock = isStockJob(options);
+  const isStock = isStockJob(options.job);
   const changesStock = isStock || isDelivery || options.setStock === true;
   // The caller adds up the rows of an item, so each stands alone.
   const isTallied = isDelivery || (isStock && table.header.shop === undefined);
@@ -198,7 +198,7 @@ export async function readItemTable(
       for (const reader of readers) reader.survey(cells, own);
     });
   const yesNoColumns = new YesNoColumnDetector(headings, restrictions, header.shop !== undefined);
-  const plainRows = new GenericRowConverter(header);
+  const plainRows = new GenericRowConverter(header, isStock);
   if (header.shop === undefined) await survey(plainRows, yesNoColumns);
   const shop = header.shop ?? (isTallied ? undefined : plainRows.toShopFormat());
   const shopRows = shop && new ShopRowConverter(header, shop, namedColumns);

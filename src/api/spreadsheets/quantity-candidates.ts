@@ -15,7 +15,7 @@ import {
 import { dataRecords, visitRecords } from "./data-records.ts";
 import type { FoundTable } from "./found-table.ts";
 import { namesItem } from "./stock-rows.ts";
-import { quantityPlaces, type TableHeader } from "./table-header.ts";
+import { isExport, quantityPlaces, type TableHeader, type TablePurpose } from "./table-header.ts";
 import { detectTableLayout } from "./table-layout.ts";
 
 export interface QuantityCandidate {
@@ -33,7 +33,7 @@ export interface QuantityCandidate {
 export const candidatesMax = 16;
 
 /** Reads an integer more leniently than an import does: a column with `6 pcs` or `-1` could be the quantity too. */
-function unitsIn(cell: string, mark: DecimalMark = "."): number | undefined {
+export function unitsIn(cell: string, mark: DecimalMark = "."): number | undefined {
   const text = cellText(cell.slice(0, 100));
   const [, sign, number = text] = /^(-?)(\d[\d.,]*)(?: ?\p{L}+\.?| \D.*)?$/u.exec(text) ?? [];
   const units = readInteger(number) ?? readNumber(number, { mark, decimals: 0 });
@@ -43,17 +43,18 @@ function unitsIn(cell: string, mark: DecimalMark = "."): number | undefined {
 /** Returns the columns that nothing rules out, each as a candidate's `places`. The header's own quantity is first. */
 export async function findCandidatePlaces(
   { bytes, encoding, header }: FoundTable<TableHeader>,
-  currency: string,
+  { currency, job }: TablePurpose & { readonly currency: string },
   pause: () => Promise<void>,
 ): Promise<(readonly number[])[]> {
   const { headings, columns, shop } = header;
   const heading = (i: number): string => headings[i] ?? "";
-  const numeric = new Set<number>();
+  const [filled, numeric] = [new Set<number>(), new Set<number>()];
   const named = new Set(headings.flatMap((one, i) => (suggestsUnits(one) ? i : [])));
   await visitRecords(dataRecords(bytes, encoding, header), pause, ({ cells }) => {
     if (!namesItem(cells, header)) return;
     for (const [i, cell] of cells.entries()) {
       if (cell === "" || numeric.has(i)) continue;
+      filled.add(i);
       if (/\p{N}/u.test(cell) && unitsIn(cell) !== undefined) numeric.add(i);
     }
   });
@@ -66,16 +67,25 @@ export async function findCandidatePlaces(
   const meaningOf = createHeadingRecognizer(currency);
   const hasPlainUnits = [...named].some((i) => !saysStock(heading(i)) || saysCounted(heading(i)));
   // Whatever is under `Count` or `Received`, even nothing, the numbers beside it may be only what was expected.
-  const others = [...new Set([...named, ...numeric])].filter(
+  const saysResult = (i: number): boolean => saysCounted(heading(i)) || saysDelivered(heading(i));
+  // Any empty column of a count sheet may be the one to fill in, unless another says that it has the count.
+  const empty = new Set(
+    job === "count" && !isExport(header)
+      ? headings.flatMap((one, i) => (one === "" || filled.has(i) || isPlaceHeading(one) ? [] : i))
+      : [],
+  );
+  const isCounted = [...numeric].some((i) => saysCounted(heading(i)));
+  const hasOwn = own.some((i) => !isCounted || !empty.has(i) || saysResult(i));
+  const others = [...new Set([...named, ...numeric, ...empty])].filter(
     (i) =>
       !taken.has(i) &&
-      (numeric.has(i) || saysCounted(heading(i)) || saysDelivered(heading(i))) &&
+      (numeric.has(i) || saysResult(i) || (empty.has(i) && !isCounted)) &&
       !isRuledOut(heading(i)) &&
       [undefined, "quantity", "unit"].includes(meaningOf(heading(i))?.column) &&
       // Alone or beside `On hand`, `Shelf` may have the units on the shelf.
       !(hasPlainUnits && isPlaceHeading(heading(i))),
   );
-  return [...(own.length > 0 ? [own] : []), ...others.map((i) => [i])];
+  return [...(hasOwn ? [own] : []), ...others.map((i) => [i])];
 }
 
 function moneyIn(cell = ""): number {

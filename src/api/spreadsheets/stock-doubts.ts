@@ -8,15 +8,14 @@ import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import {
   isLineAmountHeading,
   isPriceHeading,
+  namesDocument,
   saysCounted,
   saysDelivered,
   saysStock,
 } from "./columns/stock-headings.ts";
 import type { FoundTable } from "./found-table.ts";
 import { candidatesMax, type QuantityCandidate } from "./quantity-candidates.ts";
-import type { TableHeader } from "./table-header.ts";
-
-export type StockJob = "receive" | "count";
+import { isExport, type StockJob, type TableHeader } from "./table-header.ts";
 
 /** The user's answers: the `VALUE` of each `ID=VALUE`, by its `ID`. */
 export type Answers = ReadonlyMap<string, string>;
@@ -28,13 +27,10 @@ export const unanswered = (doubts: readonly (Doubt | undefined)[], answers: Answ
   );
 };
 
-export const isExport = ({ shop, headings }: TableHeader): boolean =>
-  shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
-
 const formatUnits = (units: number): string => `${units} ${units === 1 ? "unit" : "units"}`;
 
 /** Receiving a delivery again under another name would add its units twice. */
-const remedies = {
+export const remedies = {
   receive: "If that is wrong and the units were added, correct the stock by the difference.",
   count: "If that is wrong, use `bazaar count` with the right units of each changed item.",
   edit: "To leave them out, import a copy of the visible rows.",
@@ -137,10 +133,10 @@ function invoiceAmountHeading(header: TableHeader): string | undefined {
 /** Doubts a file that looks like another job. `read` are the headings of the quantity, or all headings in an edit. */
 export function jobDoubt(
   job: keyof typeof jobs,
-  header: TableHeader,
+  { header, sheet }: FoundTable<TableHeader>,
   read: readonly string[],
 ): Doubt | undefined {
-  const signs = {
+  const byQuantity = {
     receive: read.find(saysDelivered) ?? (job === "receive" ? undefined : invoiceAmountHeading(header)),
     count: read.find(
       (one) => saysCounted(one) || (job === "receive" && (saysStock(one) || isExport(header))),
@@ -150,9 +146,20 @@ export function jobDoubt(
         ? header.headings.find((one) => one === "as exported")
         : undefined,
   };
-  const other = (["receive", "count", "edit"] as const).find((one) => signs[one] !== undefined);
-  if (other === undefined || signs[job] !== undefined) return undefined;
-  const sign = `The column ${listHeadings([signs[other] ?? ""])} suggests ${jobs[other].file}`;
+  const titles = [...header.titles, sheet?.name ?? "", ...(job === "edit" ? [] : header.headings)];
+  const byTitle = {
+    receive: titles.find(namesDocument.receive),
+    count: titles.find(namesDocument.count),
+    edit: undefined,
+  };
+  // A fitting title does not excuse another job's quantity, nor the reverse.
+  const signs = [byQuantity, byTitle].find(
+    (some) => some[job] === undefined && Object.values(some).some((one) => one !== undefined),
+  );
+  const other = (["receive", "count", "edit"] as const).find((one) => signs?.[one] !== undefined);
+  if (other === undefined) return undefined;
+  const text = signs?.[other] ?? "";
+  const sign = `The ${header.headings.includes(text) ? "column" : "title"} ${listHeadings([text])} suggests ${jobs[other].file}`;
   const advice = `To ${jobs[other].action}, use \`bazaar ${jobs[other].command}\`.`;
   // Once a delivery has replaced the stock, receiving it would add its units to the wrong number.
   const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { collectRows } from "./read-file.test-support.ts";
-import type { StockJob } from "./stock-doubts.ts";
 import { openStockFile } from "./stock-file.ts";
+import type { StockJob } from "./table-header.ts";
 import { buildWorkbook, sheetXml } from "./xlsx/workbook.test-support.ts";
 
 type File = string | Uint8Array;
@@ -70,6 +70,10 @@ type Case = readonly [job: StockJob, file: string, outcome: string, answers?: Re
 
 const cases: Record<string, readonly Case[]> = {
   "an ordinary file needs no answer, and gives neither prices nor texts": [
+    ["receive", "Customer_Code,Item_ID,Description,Qty / ,M,Mug,6 / ,C,Mug,2", "M 6; C 2"],
+    ["receive", "GR_Document,PO_Reference,Material_Number,Qty,Movement_Type / 51,45,M,6,101", "M 6"],
+    ["count", "sku_id,QTY,COMMENTS/NOTES / M,20,1 box of 14", "M 20"],
+    ["count", "SKU,OB QOH,Physical QOH,Zorp / M,,6,", "M 6"],
     ["receive", "Pos,Item No,EAN,Description,Qty,Price,Amount / 1,M,4006381333931,Mug,6,4.10,24.60", "M 6"],
     ["receive", "#,SKU,Qty,Unit Price,Line Total / 1,M,6,4,24 / 2,C,2,1.50,3.00", "M 6; C 2"],
     ["receive", "Line #,Order No,SKU,Zorp,Cost / 1,77,M,6,4", "M 6"],
@@ -81,6 +85,7 @@ const cases: Record<string, readonly Case[]> = {
     ["count", "Handle,Title,SKU,Location,Committed,Available,On hand / m,Mug,M,north,2,5,9", "M 7@north"],
   ],
   "columns that would give different results are a question": [
+    ["count", "SKU,System,Actual / M,10, / C,4,", "quantity=System 14; quantity=Actual 0"],
     ["receive", note, "quantity=Quantity 10; quantity=Ship Qty 6; quantity=Backorder 4"],
     ["receive", "SKU,Qty,Zorp / M,4,6 / C,6,4", "quantity=Qty 10; quantity=Zorp 10"],
     ["receive", "SKU,Qty,Amount / M,2,24", "quantity=Qty 2; quantity=Amount 24"],
@@ -98,6 +103,13 @@ const cases: Record<string, readonly Case[]> = {
     ["count", "sku,quantity,quantity @ north,Count / M,1,2,4", "quantity=@ 3; quantity=Count 4"],
   ],
   "packs, orders and differences are read as units only after a question": [
+    ["receive", "SKU,Qty,UOM / M,2,Case of 12", "units=confirm", { quantity: "Qty" }],
+    ["count", "SKU,Qty,UOM / M,2,Box", "M 2", { units: "confirm" }],
+    ["receive", "SKU,Qty,Status / M,2,Shipped / C,4,Backordered", "units=confirm"],
+    ["receive", "SKU,Qty,Notes / M,6,2 damaged", "units=confirm"],
+    ["receive", "SKU,Qty / M,2 / Backordered items / SKU,Qty / C,4", "units=confirm"],
+    ["receive", "SKU,Qty,UOM,Status / C,0,Case,Backordered / M,2,EA, / ,,,Rest to follow", "C 0; M 2"],
+    ["receive", "SKU,Qty Received,Status / M,2,Rest backordered", "M 2"],
     ["receive", "SKU,Cartons / M,4", "quantity=Cartons 4"],
     ["receive", "SKU,Qty Ordered / M,4", "quantity=Qty Ordered 4"],
     ["count", "SKU,Variance / M,2", "quantity=Variance 2"],
@@ -111,6 +123,11 @@ const cases: Record<string, readonly Case[]> = {
     ["receive", "SKU,On Hand / M,6", "job=receive", { job: "count" }],
   ],
   "a file that looks like another job is a question": [
+    ["count", "Delivery note 142 / SKU,Count / M,6", "job=count"],
+    ["receive", "Delivery note 142 / SKU,Qty / M,6", "M 6"],
+    ["receive", "Delivery note 142 / SKU,On Hand / M,6", "job=receive"],
+    ["receive", "Stocktake December / SKU,Qty / M,6", "job=receive"],
+    ["receive", "SKU,Qty,count_date / M,6,2026-03-03", "job=receive"],
     ["receive", "SKU,Count / M,6", "job=receive"],
     ["count", "SKU,Qty Received / M,6", "job=count"],
     ["count", "SKU,Qty,Unit Price,Amount / M,12,4.10,49.20", "job=count"],
@@ -118,12 +135,14 @@ const cases: Record<string, readonly Case[]> = {
     ["count", "sku,quantity,as exported / M,6,", "job=count"],
   ],
   "shelves are bins, and warehouses are not": [
+    ["count", "SKU,WH,Bin,Count / M,north,A,6 / M,south,B,7", "refused"],
     ["count", "SKU,Location,Count / M,A1,6 / M,B2,7", "M a1 6; M b2 7"],
-    ["count", "SKU,Bin,Zorp / M,3,", "quantity=Bin 3"],
+    ["count", "SKU,Bin,Zorp / M,3,", "quantity=Bin 3; quantity=Zorp 0"],
     ["count", "SKU,Aisle,Shelf,Count / M,1,2,6", "M 1 2 6"],
     ["count", "SKU,Warehouse,Bin,Count / M,north,A,6 / M,south,B,7", "refused"],
   ],
   "totals and remarks are skipped, and no other units are": [
+    ["count", "SKU,Count / M,6 / C,7 / Total,14", "M 6; C 7; line 4 refused"],
     ["receive", "SKU,Qty,Note / M,2 / C,3 / Total,5 / ,,Page 1", "M 2; C 3"],
     ["count", "SKU,Count / C,1 / M,2 / M,3 / M Total,5 / ,6", "C 1; M 2; M 3"],
     ["receive", "SKU,Bin,Qty / M,A,2 / M,B,3 / M,Subtotal,5", "M a 2; M b 3"],
@@ -161,9 +180,14 @@ test("hidden rows are a question, and a warning in an import", async () => {
   assert.equal(await outcome("receive", file, { hidden: "skip" }), "M 6");
   assert.equal(await outcome("count", file, { hidden: "read" }), "C 150; M 6");
   assert.match(await warnings(file, { isDelivery: true }), /includes 150 units in hidden rows/);
+  const bins = sheetXml(["SKU,Location,Qty", "M,A,7", "M,B,6"].map((row) => row.split(",")));
+  const filtered = buildWorkbook({ Bins: bins.replace('<row r="2"', '$& hidden="1"') });
+  assert.equal(await outcome("count", filtered, { hidden: "skip" }), "units=confirm");
+  assert.equal(await outcome("count", file, { hidden: "skip" }), "M 6");
 });
 
 test("an import says what it read in spite of a doubt", async () => {
+  assert.match(await warnings("SKU,Qty,UOM / M,2,Case", { isDelivery: true }), /has the unit "Case"/);
   assert.match(await warnings(note, { isDelivery: true }), /adds 10 units from "Quantity"; "Ship Qty" has 6/);
   assert.match(
     await warnings("SKU,Quantity,Stock / C,100,93", { setStock: true }),

@@ -19,11 +19,11 @@ import {
   hiddenDoubt,
   jobDoubt,
   quantityDoubt,
-  type StockJob,
   unanswered,
 } from "./stock-doubts.ts";
 import { namesItem } from "./stock-rows.ts";
-import { itemTables, quantityPlaces, type TableHeader } from "./table-header.ts";
+import { itemTables, quantityPlaces, type StockJob, type TableHeader } from "./table-header.ts";
+import { unitsDoubt } from "./units-doubt.ts";
 
 export interface StockFile {
   readonly questions: readonly FileProblem[];
@@ -47,7 +47,7 @@ export async function openStockFile(
   const isNamed = namedColumns.has("quantity");
   const wrong = headerProblem(withQuantityAt(header, undefined), currency, namedColumns);
   if (wrong !== undefined) return { ...wrong, headings: headingsToOffer(header.headings) };
-  const places = isNamed ? own.map((i) => [i]) : await findCandidatePlaces(table, currency, pause);
+  const places = isNamed ? own.map((i) => [i]) : await findCandidatePlaces(table, options, pause);
   const all = await compareCandidates(table, places, options, pause);
   if (all.length === 0)
     return {
@@ -66,10 +66,14 @@ export async function openStockFile(
     ? quantityDoubt(job, header, all)
     : jobDoubt(
         job,
-        header,
+        table,
         possible.map(({ heading }) => heading),
       );
-  const questions = unanswered([hidden, doubt], answers).map(({ warning: _, ...question }) => question);
+  const units =
+    isOpen || hidden ? undefined : await unitsDoubt(table, distinct[0]?.places ?? [], options, pause);
+  const questions = unanswered([hidden, doubt, units], answers).map(
+    ({ warning: _, ...question }) => question,
+  );
 
   const read = (rows: FoundTable<TableHeader>, { places: [place], heading }: QuantityCandidate) => {
     const isOwn = place === own[0];

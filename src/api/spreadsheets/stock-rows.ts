@@ -2,6 +2,7 @@
 import { foldName } from "../../market/values/names.ts";
 import { cellText } from "./cells/cell-text.ts";
 import { readInteger } from "./cells/numbers.ts";
+import { totalLabelPattern } from "./cells/total-words.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import { type ItemFileRow, textCharactersMax } from "./columns/item-row.ts";
 import { isCodeHeading, isPlaceHeading } from "./columns/stock-headings.ts";
@@ -16,16 +17,13 @@ export type RowSkipper = (
 /** Bounds the work for each row. Further columns of bins or labels are not read. */
 const columnsMax = 8;
 
-const totalPattern =
-  /^(?:grand |sub[ -]?|zwischen|gesamt)?(?:total|sum|summe|gesamt|somme|suma|totale|totaal)s?(?: (?:qty|quantity|units|items))? ?:?$/i;
-
-const itemText = (cells: Cells, { columns }: TableHeader): string =>
+export const itemText = (cells: Cells, { columns }: TableHeader): string =>
   (["sku", "name", "product"] as const).map((column) => cells[columns.get(column) ?? -1]).find(Boolean) ?? "";
 
 /** Whether a row is about an item. In a shop's export, a variant's row may have neither a name nor a sku. */
 export function namesItem(cells: Cells, header: TableHeader): boolean {
   const item = itemText(cells, header);
-  return header.shop !== undefined || (item !== "" && !totalPattern.test(item));
+  return header.shop !== undefined || (item !== "" && !totalLabelPattern.test(item));
 }
 
 /** Returns a function that reads a row's bin and labels. The sku is the first label, and the name the next. */
@@ -66,23 +64,24 @@ export function createRowSkipper(header: TableHeader, isDelivery: boolean): RowS
   let [all, section, ofItem, lastUnits, lastItem] = [0, 0, 0, 0, ""];
   return (cells) => {
     const item = itemText(cells, header);
-    if (item === "" && !places.some((i) => /\p{N}/u.test(cells[i] ?? "")))
+    const isItem = namesItem(cells, header);
+    if (!isItem && !places.some((i) => /\p{N}/u.test(cells[i] ?? "")))
       return { skipped: "it has neither an item nor a quantity" };
     const units = places.reduce((sum, i) => sum + (readInteger(cells[i] ?? "") ?? 0), 0);
     // A count asks about an item's rows itself, but a delivery would add them all up.
-    const saysTotal = (item === "" || isDelivery) && cells.some((cell) => totalPattern.test(cell));
+    const saysTotal = (!isItem || isDelivery) && cells.some((cell) => totalLabelPattern.test(cell));
     // Spreadsheets name an item's subtotal as in `MUG-1 Total`.
-    const isLabelled = saysTotal || totalPattern.test(item.replace(`${lastItem} `, ""));
+    const isLabelled = saysTotal || totalLabelPattern.test(item.replace(`${lastItem} `, ""));
     const isBare = units !== lastUnits && cells.every((cell, i) => cell === "" || places.includes(i));
-    const isOfRowsAbove = item === lastItem || !saysTotal || !namesItem(cells, header);
+    const isOfRowsAbove = item === lastItem || !saysTotal || !isItem;
     if ((isLabelled || isBare) && isOfRowsAbove && [all, section, ofItem].includes(units)) {
       section = 0;
       return { skipped: "it is the sum of rows above" };
     }
-    if (saysTotal && units > 0)
+    if (saysTotal && (units > 0 || !isItem))
       return {
         problem:
-          "This row looks like a total, but is not the sum of the rows above it. If it is a total, delete the row. Otherwise delete that word.",
+          "This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.",
       };
     ofItem = item === lastItem ? ofItem + units : units;
     all += units;

@@ -11,6 +11,7 @@ import {
 import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-columns.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
 import { isBarcodeHeading, meaningsInStockFile } from "./columns/stock-headings.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
@@ -22,6 +23,8 @@ import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 export interface TableHeader extends ColumnChoice, HeadingRow {
   /** The per-location quantity columns, each with its location, index and heading. */
   readonly stores: readonly (LocationInImportFile & { readonly place: number; readonly heading: string })[];
+  /** The filled cells above the headings. */
+  readonly titles: readonly string[];
   readonly shop: ShopHeader | undefined;
   readonly restrictions: readonly RestrictionColumn[];
   /**
@@ -35,15 +38,21 @@ export interface TableHeader extends ColumnChoice, HeadingRow {
 export const quantityPlaces = ({ columns, stores }: TableHeader): number[] =>
   [columns.get("quantity") ?? [], stores.map(({ place }) => place)].flat();
 
+export const isExport = ({ shop, headings }: TableHeader): boolean =>
+  shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
+
 /** What a table is read for. */
 export interface TablePurpose {
   /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
   readonly isDelivery?: boolean;
   /** The job that the user has named. `openStockFile` reads the files of `receive` and `count`. */
-  readonly job?: "edit" | "receive" | "count" | undefined;
+  readonly job?: "edit" | StockJob | undefined;
 }
 
-export const isStockJob = ({ job }: TablePurpose): boolean => job === "receive" || job === "count";
+export type StockJob = "receive" | "count";
+
+/** Whether a job changes nothing but stock. */
+export const isStockJob = (job: TablePurpose["job"]): job is StockJob => job === "receive" || job === "count";
 
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
 const sampleRowCount = 500;
@@ -60,11 +69,11 @@ function findHeader(
   purpose: TablePurpose,
 ): TableHeader | FileProblem {
   const { isDelivery = false } = purpose;
-  const isStock = isStockJob(purpose);
+  const isStock = isStockJob(purpose.job);
   const meaningOf = createHeadingRecognizer(currency);
   const adjust = isStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
   const meaningsOf = (headings: readonly string[]) =>
-    adjust?.(headings, headings.map(meaningOf)) ?? headings.map(meaningOf);
+    adjust?.(headings, headings.map(meaningOf), named) ?? headings.map(meaningOf);
   let widest: readonly string[] = [];
   const best = findHeadingRow(start, isSheet, (headings) => {
     if (headings.length > widest.length) widest = headings;
@@ -81,8 +90,14 @@ function findHeader(
     };
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
+  const above: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
-    if (row.line > line && !repeatsHeadings(row.cells, headings) && rows.push(row.cells) === sampleRowCount)
+    if (row.line < line) above.push(row.cells);
+    else if (
+      row.line > line &&
+      !repeatsHeadings(row.cells, headings) &&
+      rows.push(row.cells) === sampleRowCount
+    )
       break;
   // A list of stocks becomes a delivery by a further column, such as `Received`. It is then a plain table.
   const hasDelivered = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
@@ -111,7 +126,15 @@ function findHeader(
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
   const restrictions =
     isDelivery || isStock || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
-  return { ...best, ...choice, stores, shop, restrictions, namedOption };
+  return {
+    ...best,
+    ...choice,
+    titles: above.flat().filter(Boolean),
+    stores,
+    shop,
+    restrictions,
+    namedOption,
+  };
 }
 
 /**

@@ -46,10 +46,11 @@ import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-m
 import { type ItemFile, type ItemFileOptions, openItemFile } from "../../spreadsheets/item-file.ts";
 import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import { openStockFile } from "../../spreadsheets/stock-file.ts";
+import { isStockJob } from "../../spreadsheets/table-header.ts";
 import type { TitleCorrections } from "./corrected-titles.ts";
 import { CountTally } from "./count-tally.ts";
 import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "./delivery-tally.ts";
-import { type ImportJob, importJobs, isStockJob, jobProblem, parseAnswers } from "./import-job.ts";
+import { type ImportJob, importJobs, jobProblem, parseAnswers } from "./import-job.ts";
 import { ImportLocations, renamingAdvice } from "./import-locations.ts";
 import { ImportPlan } from "./import-plan.ts";
 import { ImportSlot } from "./import-slot.ts";

@@ -156,6 +156,9 @@ test("the advice for a count in bins leads to the counted units", async (t) => {
   assert.deepEqual(await stocks(), [13, 50]);
   await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0");
   assert.match(await importErrorMessage(world, located, setStockQuery), advice);
+  assert.doesNotMatch(await importWarnings(world, located, `${count}&dryRun=true`), /no row has/);
+  const namesakes = "SKU,Name,Qty\nMUG-1,Ware,13\nCUP-1,Ware,50";
+  assert.doesNotMatch(await importWarnings(world, namesakes, `${count}&dryRun=true`), /sku is added/);
   await answer(located, `${count}&column=location=`);
   assert.deepEqual(await stocks(), [13, 50]);
   assert.match(

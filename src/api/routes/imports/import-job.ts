@@ -1,16 +1,12 @@
 /** Checks the parameters that say what a file is for, and the answers to the questions about it. */
 import { withOnlyDeliveryColumns } from "../../spreadsheets/columns/delivery-columns.ts";
 import { columnOptionName, type UserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
-import type { Answers, StockJob } from "../../spreadsheets/stock-doubts.ts";
+import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 
 export const importJobs = ["edit", "receive", "count"] as const;
 
 export type ImportJob = (typeof importJobs)[number];
-
-/** Whether a job changes nothing but stock. */
-export const isStockJob = (job: ImportJob | undefined): job is StockJob =>
-  job === "receive" || job === "count";
 
 interface JobParameters {
   readonly job?: ImportJob;
@@ -41,7 +37,7 @@ export function jobProblem({ job, answer, setStock, delivery, column }: JobParam
 export function parseAnswers(given: readonly string[]): Answers | string {
   const answers = new Map<string, string>();
   for (const answer of given) {
-    const [, id, value] = /^(hidden|quantity|job|item|rows|rows-\d+)=(.+)$/s.exec(answer) ?? [];
+    const [, id, value] = /^(hidden|quantity|units|job|item|rows|rows-\d+)=(.+)$/s.exec(answer) ?? [];
     if (id === undefined || value === undefined)
       return `must be one of a question's choices, such as "quantity=Ship Qty"; got ${quoteCellText(answer)}`;
     if ((answers.get(id) ?? value) !== value) return `has two values for "${id}", and needs only one`;

@@ -18,11 +18,12 @@ import { columnFlag } from "../../spreadsheets/columns/user-column-mapping.ts";
 import { yieldPoint } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import type { Answers } from "../../spreadsheets/stock-doubts.ts";
+import { isStockJob } from "../../spreadsheets/table-header.ts";
 import { TitleCorrectionDetector, type TitleCorrections } from "./corrected-titles.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
 import { type CountTally, hasCount } from "./count-tally.ts";
 import type { DeliveryTally } from "./delivery-tally.ts";
-import { type ImportJob, isStockJob } from "./import-job.ts";
+import type { ImportJob } from "./import-job.ts";
 import { ImportLinks } from "./import-links.ts";
 import { binsAdvice, ImportLocations } from "./import-locations.ts";
 import {

@@ -3,6 +3,7 @@
  * recounts or subtotals, so they are added up unasked only if they can be nothing but bins.
  */
 import type { Choice, FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import { totalHintPattern } from "../../spreadsheets/cells/total-words.ts";
 import type { Answers } from "../../spreadsheets/stock-doubts.ts";
 import { importLimits } from "./limits.ts";
 
@@ -26,10 +27,9 @@ const sumsMax = 4_096;
 /** A question's sentence shows at most this many groups, and this many rows of each. */
 const shownMax = 8;
 
-const totalPattern = /tota+l|summe|gesamt|\b(?:sum|suma|somme|all|alle)\b/i;
 /** Whether a row names a bin, and not a total. */
 export const namesBin = ({ bin = "" }: { readonly bin?: string }): boolean =>
-  bin !== "" && !totalPattern.test(bin);
+  bin !== "" && !totalHintPattern.test(bin);
 const sumOf = (rows: Rows): number => rows.reduce((sum, { quantity }) => sum + quantity, 0);
 const lastOfEachBin = (rows: Rows): Rows => [...new Map(rows.map((row) => [row.bin, row])).values()];
 const questionId = (rows: Rows): string => `rows-${rows[0]?.line}`;

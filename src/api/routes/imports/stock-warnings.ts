@@ -40,7 +40,8 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
 export function stockWarnings(file: ItemFile, plan: ImportPlan): readonly string[] {
   const warnings = [...plan.unasked, ...file.doubts, ...(file.mayBeYesNo ? [yesNoColumnWarning(file)] : [])];
   if (plan.count) warnings.unshift("A count replaces all of an item's bins at that location.");
-  if (plan.replacesStock && !plan.hasQuantities)
+  // A refused row may have a quantity.
+  if (plan.replacesStock && !plan.hasQuantities && plan.problemCount === 0)
     warnings.push("No stock is replaced, because no row has a quantity.");
   if (plan.hasForeignRows && plan.changed > 0)
     warnings.push(

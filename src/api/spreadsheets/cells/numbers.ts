@@ -228,8 +228,13 @@ function withoutFloatError(parts: readonly string[]): readonly string[] {
     .split(".");
 }
 
-const datePattern =
-  /^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^\p{L}{3,9}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$/u;
+/** The first letters of the months in western European languages. */
+const monthStart =
+  "jan|ene|gen|f[eé][bv]|m[aä]r|mr[tz]|a[bpv]r|ma[gijy]|mei|ju[iln]|giu|lug|aug|ago|aoû|se[pt]|o[cktu]t|nov|d[eéi][csz]";
+const datePattern = new RegExp(
+  String.raw`^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^(?:${monthStart})\p{L}{0,6}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$`,
+  "iu",
+);
 
 function explainNotANumber(text: string): string {
   if (text.startsWith("#")) return "is a spreadsheet's error, not a number; fix the formula";

@@ -5,6 +5,7 @@
 import { amountWords, isDeliveredHeading } from "./delivery-columns.ts";
 import { type HeadingMeaning, headingKey, normalizeHeading } from "./heading-meaning.ts";
 import { parseLocationHeading } from "./store-columns.ts";
+import type { UserColumnMapping } from "./user-column-mapping.ts";
 
 type HeadingTest = (heading: string) => boolean;
 
@@ -28,11 +29,23 @@ const saysSent = consistingOf(sentWords + amountWords, amountWords + sentWords, 
 export const saysDelivered: HeadingTest = (heading) => isDeliveredHeading(heading) || saysSent(heading);
 export const saysCounted = consistingOf(
   `(?:physical|actual|stock|cycle|new|first|second|final|${amountWords})?(?:re)?count(?:ed)?${amountWords}?\\d?`,
-  `physical${amountWords}?|stocktake|gezählt|zählmenge|istbestand|inventur(?:menge|bestand)?|conteo|compté|geteld`,
+  `physical(?:${amountWords}|[qs]oh)?|stocktake|gezählt|zählmenge|istbestand|inventur(?:menge|bestand)?|conteo|compté|geteld`,
 );
 export const saysStock = containing(
   "(?:in)?stock|[oi]n ?hand|soh|qoh|inventory|available|\\S*bestand|lager|existencias|giacenza|voorraad|estoque",
 );
+
+/** Whether a title, or a heading beside the quantity, names the document of a job. */
+export const namesDocument = {
+  receive: containing(
+    "(?:delivery|d[ie]spatch) ?(?:note|docket)s?|packing ?(?:list|slip)|goods recei(?:pts?|ved)",
+    "lieferschein|bon de livraison|albarán|pakbon",
+  ),
+  count: containing(
+    "stock ?tak(?:e|ing)|(?:stock|cycle|inventory) counts?|count (?:sheet|date)|physical inventory",
+    "inventur(?:liste)?|zählliste",
+  ),
+} as const;
 
 export const isPriceHeading = containing(
   "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",
@@ -48,27 +61,43 @@ export const isLineAmountHeading = consistingOf(
 const isOtherMeasure = containing(
   "value|\\S*wert|\\S*betrag|montant|importe|tax|vat|gst|mw ?st|tva|iva|disc|discount|rabatt",
   "weight|grams|\\S*gewicht|poids|date|\\S*datum|expiry|by$|read only|not editable",
+  "(?:document|reference|id|type|status|comments?|remarks?|bemerkung(?:en)?|signature|initials)$|^(?:comments? )?notes?$",
 );
 const isSerialNumber = consistingOf(
   `(?:po|order)?(?:line|ln|row|pos|position|seq|po|lot|batch|serial|hsn?)(?:item)?${numberWords}?|no|nr|id|sn`,
   `(?:s|sl|sr|lfd|(?:purchase|sales)?order|invoice|delivery|tracking|tag|carton|box|pallet|page|bestell|auftrags)${numberWords}`,
 );
 export const isBarcodeHeading = containing("bar ?code|(?:ean|gtin|upc|isbn)\\d*|strichcode|barres|barras");
+const itemCode = `(?:sku|item|product|article|part|material)${numberWords}`;
+const isItemCodeHeading = consistingOf(itemCode, "stockcode");
 export const isCodeHeading = consistingOf(
-  `(?:supplier|vendor|customer|your|our)?(?:sku|(?:item|product|article|part)?(?:code|ref)|(?:item|product|article|part|stock|inventory)${numberWords})`,
+  `(?:supplier|vendor|customer|your|our)?(?:sku|code|ref|${itemCode}|(?:stock|inventory)${numberWords})`,
 );
 const isBinHeading = consistingOf(
   `(?:storage|stock)?(?:bin|shelf|rack|aisle|slot|bay|zone|area|location|loc){1,2}(?:name|${numberWords})?`,
   "lagerplatz|stellplatz|(?:lager)?fach|regal|emplacement|ubicación",
 );
 export const isSiteHeading = consistingOf(
-  `(?:warehouse|store|site|branch|depot|outlet|filiale|standort|lagerort|almacén|entrepôt)(?:name|${numberWords})?`,
+  `(?:receiving)?(?:warehouse|wh|whse?|store|site|branch|depot|outlet|filiale|standort|lagerort|almacén|entrepôt)(?:name|${numberWords})?`,
 );
 export const isPlaceHeading: HeadingTest = (heading) => isBinHeading(heading) || isSiteHeading(heading);
 
+const packWords =
+  "cartons?|ctns?|cases?|cs|box(?:es)?|bx|packs?|pk|pallets?|dozens?|do?z|kartons?|paletten?|colis|cajas?";
+export const saysPacks = containing(`\\d*(?:${packWords})\\d*`);
+export const isUnitHeading = consistingOf(
+  "(?:order|purchase)?(?:units?|uo?m)|unitofmeasure|(?:mengen)?einheit|me|unité|unidad|unità|eenheid",
+);
+
+/** Whether a cell says that units did not arrive, or cannot be sold. */
+export const saysUndelivered = containing(
+  "back ?order(?:ed|s)?|b o|to follow|out of stock|not (?:yet )?(?:shipped|delivered|received)|\\d+ short",
+  "outstanding|pending|in transit|cancell?ed|missing|damaged|broken|rejected|rückstand|nachlieferung|reliquat",
+);
+
 /** Whether a heading speaks of packs, or of units that need not be on the shelf. */
 export const saysOtherUnits = containing(
-  "cartons?|ctns?|cases?|box(?:es)?|packs?|pallets?|dozens?|kartons?|paletten?|colis|cajas",
+  packWords,
   "(?:back ?)?order(?:ed)?|bestell\\S*|expected|outstanding|variance|diff|difference|differenz|adjustment|damaged",
 );
 
@@ -87,11 +116,12 @@ export const suggestsUnits: HeadingTest = (heading) =>
 
 /**
  * Gives at most one column the meaning `quantity`. That is enough to find the table, whose rows then decide which
- * column is read. If no column names the items, their description does.
+ * column is read. If no column names the items, their code does, or else their description.
  */
 export function meaningsInStockFile(
   headings: readonly string[],
   meanings: readonly (HeadingMeaning | undefined)[],
+  named: UserColumnMapping,
 ): (HeadingMeaning | undefined)[] {
   const known = meanings.findIndex((meaning) => meaning?.column === "quantity");
   const quantity =
@@ -99,9 +129,12 @@ export function meaningsInStockFile(
       ? known
       : headings.findIndex((heading, i) => meanings[i] === undefined && suggestsUnits(heading));
   const hasItems = meanings.some((meaning) => ["name", "sku", "product"].includes(meaning?.column ?? ""));
+  const code = hasItems || named.get("name") || named.has("sku") ? -1 : headings.findIndex(isItemCodeHeading);
   return meanings.map((meaning, i) => {
     if (i === quantity) return { column: "quantity", match: "words" };
-    if (meaning?.column === "title" && !hasItems) return { ...meaning, column: "name" };
+    if (i === code) return { column: "sku", match: "words" };
+    if (meaning?.column === "title" && !hasItems && code < 0 && !named.get("sku"))
+      return { ...meaning, column: "name" };
     return meaning?.column === "quantity" ? undefined : meaning;
   });
 }

@@ -1,0 +1,14 @@
+/** The words that mark a row as a total. */
+const total = String.raw`(?:totale?|totaal|summe|gesamt|\bsuma?s?\b|\bsommes?\b)`;
+
+/** Matches a name that is only such a word. */
+export const totalNamePattern = new RegExp(`^(?:grand )?(?:${total}|gesamtsumme)s?:?$`, "i");
+
+/** Matches the whole label of a total or a subtotal, such as `Total qty:`. */
+export const totalLabelPattern = new RegExp(
+  `^(?:grand |sub[ -]?|zwischen|gesamt)?${total}s?(?: (?:qty|quantity|units|items))? ?:?$`,
+  "i",
+);
+
+/** Matches any text that may stand for a total, such as `Aisle total` or `All bins`. */
+export const totalHintPattern = new RegExp(String.raw`${total}|\balle?\b`, "i");
