@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { globSync, mkdirSync, rmSync, truncateSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import Database from "better-sqlite3";
 import { bazaar } from "../../lab/harness/processes.ts";
@@ -13,10 +13,11 @@ import type { Command } from "../../src/app/schema.ts";
 import { accessSettingsOf } from "../../src/features/access/tables.ts";
 import { webhooksTable } from "../../src/features/webhooks/tables.ts";
 import { present } from "../../src/lib/assert.ts";
-import { longTest } from "../../src/lib/depth.test-support.ts";
+import { fullTest, longTest } from "../../src/lib/depth.test-support.ts";
 import { orderNumber } from "../../src/lib/units.ts";
 import { rowsOf } from "../../src/market/state/market.ts";
 import { newOrderNumber } from "../../src/market/state/order-numbers.ts";
+import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { decideStart } from "../../src/recovery/entrances/decide-start.ts";
 import type { Choice } from "../../src/recovery/plan/plan.ts";
 import { storeFile } from "../../src/storage/sqlite/file/damage.ts";
@@ -101,7 +102,7 @@ async function setUp(t: TestContext) {
   };
   const revoke = request("change-key", { key, status: "revoked" });
   const move = request("move-webhook", { webhook, url: "https://moved.example/" });
-  return { world, market, snapshot: world.copy(market), choose, revoke, move };
+  return { world, market, snapshot: world.copy(market), choose, revoke, move, webhook };
 }
 
 test("a snapshot that gives up real sales skips their numbers, and repeats revocations and erasures", async (t) => {
@@ -123,7 +124,7 @@ test("a snapshot that gives up real sales skips their numbers, and repeats revoc
     /which served customers.*Continue from the log.\s+Choose this only if \S+ was a test copy/s,
   );
   assert.doesNotMatch(text, /mount that volume/);
-  assert.doesNotMatch(said, /parted|may have their numbers|dropped-commands/);
+  assert.doesNotMatch(said, /forked|may have their numbers|dropped-commands/);
 });
 
 for (const action of ["restore-log", "restore-archive"])
@@ -299,17 +300,143 @@ longTest(
     const untilMs = await nextDistinctTimeMs();
     await commit(market, refund(0));
     await world.run(market, ["archive"]);
-    const { state, text, said } = await choose(market.path, "restore-archive served +2 -0", {
+    const { path, state, text, said } = await choose(market.path, "restore-archive served +2 -0", {
       untilMs,
     });
     assert.equal(state.refunded, "0");
     assert.match(text, /up to 1 of .* except those that it carries over/);
-    assert.match(said, /`recover --until`.* an empty --data directory.*--undo refunds/);
+    assert.match(said, /`recover --until`, and add --undo refunds/);
     const again = await runRecover(world.addEmptyDirectory().path, world.archive, {
       untilMs,
       undo: ["refunds"],
     });
     const restored = await again.choose(present(again.choices[0], again.text));
     assert.equal((await inspect(present(restored, "a directory"))).refunded, "");
+    const usual = { ...market, path };
+    await goBack(world, usual, { untilMs, undo: ["refunds"] });
+    assert.equal((await inspect(usual.path)).refunded, "");
   },
 );
+
+/** Restores `source`, or the first history that is offered, and points `market` to the result. Returns the output. */
+async function goBack(
+  world: OperatorWorld,
+  market: DataDirectory,
+  flags: Parameters<typeof runRecover>[2] = {},
+  source?: string,
+): Promise<string> {
+  const {
+    choices,
+    otherChoices = [],
+    choose,
+    said,
+    text,
+  } = await runRecover(market.path, world.archive, flags);
+  const choice = [...choices, ...otherChoices].find((each) => source === undefined || each.source === source);
+  Object.assign(market, { path: await choose(present(choice, text)) });
+  assert.equal(await findStartupRefusal(market.path, world.archive), undefined);
+  await world.run(market, ["archive"]);
+  return said.join("\n");
+}
+
+longTest(
+  "a second undo removes a webhook once, and keeps the access of the history that served last",
+  async (t) => {
+    const { world, market, webhook } = await setUp(t);
+    const setLimit = (unitsPerBuyer: number): Command =>
+      request("set-access", { changes: { unitsPerBuyer } });
+    await commit(market, setLimit(5));
+    const before = await nextDistinctTimeMs();
+    await commit(market, setLimit(50), request("rotate-webhook", { webhook, overlapSeconds: 0 }));
+    const after = await nextDistinctTimeMs();
+    await commit(market, request("remove-webhook", { webhook }), buy(51, "bob"));
+    await world.run(market, ["archive"]);
+    await goBack(world, market, { untilMs: after });
+    await commit(market, setLimit(5), erase(1), buy(52, "cy"));
+    await world.run(market, ["archive"]);
+    const said = await goBack(world, market, { untilMs: before });
+    assert.partialDeepStrictEqual(await inspect(market.path), {
+      customers: ",",
+      urls: "",
+      next: 4,
+    });
+    await withOffice(market.path, async ({ state }) =>
+      assert.equal(accessSettingsOf(state.market).unitsPerBuyer, 5),
+    );
+    assert.deepEqual(droppedSeats(market.path), ["seat 52"]);
+    assert.match(said, /1 × forget-customer/);
+    assert.doesNotMatch(said, /neither restored nor listed|Erase those|may have their numbers/);
+  },
+);
+
+for (const second of ["intact", "forked", "pruned", "unreadable"] as const)
+  (second === "intact" || second === "pruned" ? longTest : fullTest)(
+    `going back repeats erasures and revocations of which only an earlier history knows (${second})`,
+    async (t) => {
+      const world = new OperatorWorld(temporaryDirectory(t));
+      const market = world.addEmptyDirectory();
+      const folder = (): string => join(world.archive, readMarketOrigin(market.path).cluster);
+      await world.run(market, ["idle", "archive"]);
+      const [original, beforeAll] = [folder(), await nextDistinctTimeMs()];
+      const guest = request("place", {
+        side: "buy",
+        shape: "single",
+        lines: [named("seat 53", 1)],
+        reference: "pi_1",
+      });
+      const key = await withOffice(market.path, async (office) => {
+        await office.commit(request("add-key", { name: "till", scopes: ["checkout"], nonce: [1, 2, 3, 4] }));
+        return present(unrevokedKeys(office).at(-1), "a key").id;
+      });
+      await commit(market, buy(50, "ann"), guest);
+      const beforeBob = await nextDistinctTimeMs();
+      await commit(market, buy(51, "bob"), buy(52, "ann"));
+      await world.run(market, ["archive"]);
+      const readOrders = (...numbers: number[]) =>
+        withOffice(market.path, async ({ state }) =>
+          (await state.store.ordersNumbered(numbers.map(orderNumber))).map(
+            (each) => present(each, "an order").order,
+          ),
+        );
+
+      await goBack(world, market, { untilMs: beforeBob }, original);
+      const [erasing, copy] = [folder(), world.copy(market)];
+      const ownerless = (await readOrders(1)).map(({ position }) => position);
+      const others = [
+        { ...erase(), customer: "bob" },
+        { ...erase(1), customer: "", ownerless },
+      ];
+      await commit(market, erase(0), ...others, request("change-key", { key, status: "revoked" }));
+      await world.run(market, ["archive", "full-copy"]);
+      if (second === "forked") await world.run(copy, ["idle", "archive"]);
+      await goBack(world, market, { untilMs: beforeAll }, original);
+
+      if (second === "pruned") rmSync(join(erasing, "log"), { recursive: true });
+      const undo = second === "unreadable" ? [basename(erasing)] : [];
+      if (second === "unreadable") {
+        const { otherChoices = [], choose } = await runRecover(market.path, world.archive);
+        rmSync(join(erasing, "copies"), { recursive: true });
+        const choice = present(
+          otherChoices.find(({ source }) => source === original),
+          "a way back",
+        );
+        await assert.rejects(choose(choice), /Nothing was restored, because the erasures/);
+      }
+      await goBack(world, market, { undo }, original);
+      // Bob had no order in the history that erased him, so only its log names him.
+      const expected = { intact: ",,,", forked: ",,,", pruned: ",,bob,", unreadable: "ann,pi_1,bob,ann" };
+      const texts = async (...numbers: number[]) =>
+        (await readOrders(...numbers)).map(({ customer, reference }) => customer ?? reference).join();
+      assert.equal(await texts(0, 1, 2, 3), expected[second]);
+      const keys = await withOffice(market.path, async (office) => unrevokedKeys(office).map(({ id }) => id));
+      assert.equal(keys.includes(key), second === "unreadable");
+      if (second !== "intact") return;
+
+      const returned = folder();
+      await commit(market, buy(54, "ann"));
+      await world.run(market, ["archive"]);
+      await goBack(world, market, {}, erasing);
+      await goBack(world, market, {}, returned);
+      assert.equal(await texts(3, 4), ",ann", "an order after the erasure keeps its customer");
+    },
+  );
