@@ -1,32 +1,41 @@
 /** Runs the commands in docs/open-a-shop.md exactly as written, except that the market listens on a free port. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
+import { parseGuideSteps } from "./guide-steps.test-support.ts";
 import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
 test("following docs/open-a-shop.md produces a paid order on a market that refuses anonymous orders", async (t) => {
   const page = readFileSync(join(root, "docs/open-a-shop.md"), "utf8");
-  const [first = "", keys, hold, confirm, stranger] = Array.from(
+  const [first = "", keys, variables = ""] = Array.from(
     page.matchAll(/^```sh\n(.*?)\n```/gms),
     ([, block]) => block,
   );
-  const [init, start] = first.split("\n");
+  const [alias, init, enter, up] = first.split("\n");
+  const start = `${alias}\n${enter}\n${up}`;
+  const [items, hold, , confirm] = parseGuideSteps(page);
+  assert(items?.kind === "file" && hold?.kind === "command" && confirm?.kind === "command");
   const terminal = new Terminal("project", "my-shop/data");
   t.after(() => terminal.close());
-  assert.ok((await terminal.run(init)).endsWith(`    ${start}\n`));
+  assert.match(await terminal.run(`${alias}\n${init}`), / up --config my-shop\/bazaar\.json --office\n$/);
   const { url, said, child } = await terminal.startMarket(`${start} --port 0`);
   assert.ok(said.stdout.includes(`office      ${url}/office\n`), said.stdout);
-  const [token = "", key] = (said.stdout + (await terminal.run(keys))).match(/bzk_[\w-]{20,}/g) ?? [];
-  const send = async (command = "", id = "") =>
-    JSON.parse(await terminal.run(`KEY=${key} HOLD=${id}\n${command.replace("http://127.0.0.1:8000", url)}`));
+  writeFileSync(join(terminal.directory, "my-shop", items.name), items.text);
+  const [token = "", key = ""] =
+    (said.stdout + (await terminal.run(`${enter}\n${keys}`))).match(/bzk_[\w-]{20,}/g) ?? [];
+  // The order is taken with the checkout key, to show that a shop's server needs no more than that.
+  const prelude = variables.replaceAll("bzk_…", key).replace("http://127.0.0.1:8000", url);
+  const send = async ({ command }: { readonly command: string }, id = "") =>
+    JSON.parse(await terminal.run(`${prelude}\nHOLD=${id}\n${command}`));
   const { id } = (await send(hold)).data;
   assert.equal((await send(confirm, id)).data.number, 0);
   assert.equal((await send(confirm, id)).data.number, 0, "a repeated payment gets the same order");
-  assert.equal((await send(stranger)).error.code, 401);
+  const stranger = await call(`${url}/orders`, { method: "POST", body: { name: "Mug", quantity: 1 } });
+  assert.equal(stranger.status, 401);
   const from = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   const { total } = dataOf(await call(`${url}/reports/sales?from=${from}`, { token }));
   assert.partialDeepStrictEqual(total, { revenueMinor: 2_500, orders: 1 });
