@@ -440,3 +440,26 @@ for (const second of ["intact", "forked", "pruned", "unreadable"] as const)
       assert.equal(await texts(3, 4), ",ann", "an order after the erasure keeps its customer");
     },
   );
+
+longTest("an undo from an old snapshot keeps the source's later limits and rotations", async (t) => {
+  const { world, market, snapshot, webhook, revoke, move } = await setUp(t);
+  await commit(market, revoke);
+  const untilMs = await nextDistinctTimeMs();
+  const rotate = request("rotate-webhook", { webhook, overlapSeconds: 0 });
+  await commit(market, request("set-access", { changes: { unitsPerBuyer: 5 } }), rotate, move);
+  await world.run(market, ["archive"]);
+  const {
+    otherChoices = [],
+    choose,
+    said,
+    text,
+  } = await runRecover(snapshot.path, world.archive, { untilMs });
+  await withOffice(
+    present(await choose(present(otherChoices[0], text)), "a directory"),
+    async ({ state }) => {
+      assert.equal(accessSettingsOf(state.market).unitsPerBuyer, 5);
+      assert.ok(rowsOf(state.market, webhooksTable).all()[0]?.rotation);
+    },
+  );
+  assert.match(said.join(), /have their former URLs/);
+});

@@ -130,10 +130,12 @@ async function openServedEarlier(
   { progress }: RestoreOutput,
 ): Promise<readonly EarlierHistory[] | undefined> {
   const { protects, served } = choice;
-  if (protects === undefined) return undefined;
+  const { histories } = survey.facts;
+  if (protects === undefined)
+    return histories.some((each) => each.isUndecided && each.location === served) ? [] : undefined;
   const read = [sourceOf(choice), served].map((source) => source && archivedPartOf(source, survey));
   const opened: EarlierHistory[] = [];
-  for (const { id, location } of survey.facts.histories) {
+  for (const { id, location } of histories) {
     if (!protects.includes(location) || read.includes(location)) continue;
     const archive = await findArchivedMarket(location).catch((error) =>
       refuseUnreadable({ id, location }, error),

@@ -44,8 +44,8 @@ export interface HistoryReadOptions extends ScratchOptions {
    */
   readonly undo?: ReadonlySet<string>;
   /**
-   * The histories that served customers earlier, besides the source and `served`. Only a choice with `protects` says
-   * which these are, and only then are customers erased by name (erasures.ts).
+   * The histories that served customers earlier, besides the source and `served`. It is present, though perhaps
+   * empty, for a plan's `otherChoices`. Only these erase by name (erasures.ts), and give up what `served` had given up.
    */
   readonly servedEarlier?: readonly EarlierHistory[] | undefined;
   readonly dropped?: DroppedHistorySink;
@@ -65,14 +65,15 @@ export interface EarlierHistory extends ArchivedMarket {
 export interface Protections {
   /** Commands that change access settings, keys and webhooks. */
   readonly access?: readonly AnyCommand[];
+  /** Whether it has changed the access settings after the fork, even if it then changed them back. */
+  readonly hasChangedAccess?: boolean;
+  /** The customers and purchases to search for in the restored market. */
   readonly erasures?: readonly Erasure[];
 }
 
 export interface GivenUpHistory extends DroppedShipping, Protections {
   readonly used: UsedNumbers;
-  /**
-   * Commands that protect the market or its customers, such as erasures of customer data. The restore must apply them.
-   */
+  /** Its own erasure commands, cut to the rows before the fork, and commands that keep its refused payments refused. */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
   readonly payments: readonly DroppedPayment[];
@@ -187,6 +188,8 @@ export function readServedHistory(
     // state first.
     const read = await readGivenUpHistory(source, moment, end, shared);
     const access = collectAccessCommands(moment.market, end.market, fork && { ...fork, warn });
+    const hasChangedAccess =
+      fork !== undefined && (await summarizeAfter(end, shared)).kinds.has("access-changed");
     const erasures = fork && erasesByName ? await findErasures(source, moment, end, fork) : [];
     const { commands, isComplete } = await collectProtectingCommands(
       source,
@@ -206,7 +209,7 @@ export function readServedHistory(
       );
     const isAfterFork = (origin: number): boolean =>
       origin > shared && !isLostPosition(source.restorations, origin);
-    return { ...read, commands, access, erasures, ...(fork && { isAfterFork }) };
+    return { ...read, commands, access, hasChangedAccess, erasures, ...(fork && { isAfterFork }) };
   };
   return withNewestState(source, reading, keep, () => onNewest?.(shared));
 }

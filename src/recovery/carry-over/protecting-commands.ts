@@ -51,18 +51,6 @@ export const collectAccessCommands = (
 ): readonly AnyCommand[] =>
   featureRestoreHooks.flatMap(({ carryOver }) => carryOver?.(market, newest, fork) ?? []);
 
-/**
- * Merges the results of `collectAccessCommands` for several histories. A setting can be changed back, so only the history
- * that served `last` decides it. Revoking a key and removing a webhook are final, so they count from every history, once.
- */
-export function mergeAccessCommands(
-  last: readonly AnyCommand[],
-  others: readonly AnyCommand[],
-): readonly AnyCommand[] {
-  const final = others.filter(({ kind }) => kind === "change-key" || kind === "remove-webhook");
-  return [...new Map([...last, ...final].map((command) => [JSON.stringify(command), command])).values()];
-}
-
 const commandsToRepeat = (market: Market, command: AnyCommand, fork?: RewindFork): readonly AnyCommand[] =>
   featureRestoreHooks.flatMap(({ repeat }) => repeat?.(market, command, fork) ?? []);
 

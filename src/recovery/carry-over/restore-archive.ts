@@ -40,12 +40,8 @@ import {
   readServedHistory,
   type ServedHistory,
 } from "./given-up-history.ts";
-import {
-  applyProtectingCommands,
-  applyRestoreCommand,
-  applyRestoreCommands,
-  mergeAccessCommands,
-} from "./protecting-commands.ts";
+import { mergeAccessCommands } from "./merge-access.ts";
+import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./protecting-commands.ts";
 import { commandsToSkipUsedNumbers } from "./used-numbers.ts";
 import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
@@ -248,18 +244,15 @@ async function readGivenUpHistories(
     [archive.timeline?.id ?? cluster]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
     ...(served?.archived && { [served.archived.id]: served.archived.lastIndex }),
   };
-  const read: (GivenUpHistory | undefined)[] = [];
-  if (untilMs !== untilNewest && !served?.continuesSource) {
-    // The files of dropped orders describe one history.
-    const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
-    const rest = { ...archive, restorations, continuesSource: true };
-    read.push(await readServedHistory(served ? unlisted : restore, moment, rest));
-  }
-  if (served) read.push(await readServedHistory(restore, moment, served));
-  const protections: Protections[] = read.filter((history) => history !== undefined);
-  const servedLast = protections.at(-1);
-  for (const earlier of servedEarlier ?? [])
-    protections.push(await readEarlierHistory(restore, moment, earlier));
+  // The files of dropped orders describe one history.
+  const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
+  const own = { ...archive, restorations, continuesSource: true };
+  const hasRest = untilMs !== untilNewest && !served?.continuesSource;
+  const rest = hasRest ? await readServedHistory(served ? unlisted : restore, moment, own) : undefined;
+  const last = served && (await readServedHistory(restore, moment, served));
+  const earlier: Protections[] = [];
+  for (const history of servedEarlier ?? []) earlier.push(await readEarlierHistory(restore, moment, history));
+  const read: (GivenUpHistory | undefined)[] = [rest, last].filter((history) => history !== undefined);
   const isWhole = (history?: GivenUpHistory): boolean =>
     history !== undefined && history.beyondDamage === undefined;
   for (const other of related) {
@@ -272,11 +265,8 @@ async function readGivenUpHistories(
   }
   return {
     histories: read.filter((history) => history !== undefined),
-    access: mergeAccessCommands(
-      servedLast?.access ?? [],
-      protections.flatMap(({ access = [] }) => access),
-    ),
-    erasures: protections.flatMap(({ erasures = [] }) => erasures),
+    access: mergeAccessCommands(rest, last, earlier, restore.warn),
+    erasures: [last, ...earlier].flatMap((history) => history?.erasures ?? []),
     accepted,
     isComplete: read.every(isWhole),
   };
