@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname, join, normalize } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { test } from "node:test";
 import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
 import { root } from "./check.ts";
@@ -26,20 +26,78 @@ function anchorsOf(path: string): ReadonlySet<string> {
   return new Set([...headings, ...aliases]);
 }
 
-test("every link in the docs points to an existing file, and every anchor to an existing heading", () => {
-  const broken: string[] = [];
-  for (const path of markdownPaths) {
-    for (const [, target = ""] of stripCodeBlocks(readRepositoryFile(path)).matchAll(/\]\(([^()\s]+)\)/g)) {
-      if (/^https?:/.test(target)) continue;
-      const [file = "", anchor] = target.split("#");
-      const linked = file === "" ? path : normalize(join(dirname(path), file));
-      const isFound =
-        existsSync(join(root, linked)) && (anchor === undefined || anchorsOf(linked).has(anchor));
-      if (!isFound) broken.push(`${path}: ${target}`);
-    }
-  }
-  assert(markdownPaths.length > 20);
-  assert.deepEqual(broken, []);
+const anchorsByPage = new Map(markdownPaths.map((path) => [path, anchorsOf(path)]));
+
+/** Whether an address such as `docs/api.md#errors`, which starts at the repository's root, leads somewhere. */
+function addressExists(address: string): boolean {
+  const [path = "", anchor] = address.split("#");
+  return anchor === undefined ? existsSync(join(root, path)) : anchorsByPage.get(path)?.has(anchor) === true;
+}
+
+/** Every link from a page into the repository. Its `address` starts at the repository's root. */
+const links = markdownPaths.flatMap((page) =>
+  Array.from(
+    stripCodeBlocks(readRepositoryFile(page)).matchAll(/\]\((?!https?:)([^()\s]+)\)/g),
+    ([, target = ""]) => ({
+      page,
+      address: target.startsWith("#") ? page + target : join(dirname(page), target),
+    }),
+  ),
+);
+
+test("every link in the docs points to an existing file, and every anchor to an existing heading or alias", () => {
+  assert(links.length > 100);
+  assert.deepEqual(
+    links.filter(({ address }) => !addressExists(address)),
+    [],
+  );
+});
+
+test("only the pages about the source code link to files that the npm package lacks", () => {
+  const aboutCode =
+    /^(README|ARCHITECTURE|CONTRIBUTING|docs\/(design\/.*|course\/(tour|published-protocol)|published-systems|upgrade))\.md$/;
+  const { files } = JSON.parse(readRepositoryFile("package.json")) as { readonly files: readonly string[] };
+  // npm packs these two files without being told.
+  const packed = new Set([...files, "README.md", "LICENSE"]);
+  assert.deepEqual(
+    links.filter(({ page, address }) => !aboutCode.test(page) && !packed.has(address.replace(/[/#].*/, ""))),
+    [],
+  );
+});
+
+test("every page and anchor of the released manual still exists", () => {
+  // Each line has a page's path, and then its anchors.
+  const released = readRepositoryFile("test/frozen/manual.txt")
+    .trimEnd()
+    .split("\n")
+    .flatMap((line) => {
+      const [path = "", ...anchors] = line.split(" ");
+      return [path, ...anchors.map((anchor) => `${path}#${anchor}`)];
+    });
+  assert.deepEqual(
+    released.filter((address) => !addressExists(address)),
+    [],
+  );
+});
+
+test("every page and anchor that a message, a comment or a configuration file names exists", () => {
+  const patterns = ["{bin,src,lab,published,deploy,examples}/**", "docs/*.{yml,json}"];
+  const named = globSync(patterns, { cwd: root, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !entry.name.includes(".test"))
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    // This file redirects the addresses of pages that no longer exist.
+    .filter((file) => file !== "src/ui/manual/html-pages.ts")
+    .flatMap((file) =>
+      Array.from(readRepositoryFile(file).matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g), ([address]) => ({
+        file,
+        address,
+      })),
+    );
+  assert(named.length > 50);
+  assert.deepEqual(
+    named.filter(({ address }) => !addressExists(address)),
+    [],
+  );
 });
 
 test("the manual's table of contents lists every Markdown page exactly once", () => {

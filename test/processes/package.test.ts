@@ -28,6 +28,7 @@ import {
 import { BazaarClient } from "../../src/client/client.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
+import { guides, runGuide } from "./run-guide.test-support.ts";
 import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
 const fastInstallFlags = "--prefer-offline --no-audit --no-fund";
@@ -63,6 +64,7 @@ test("the npm package contains the documentation, LICENSE and NOTICE, but no tes
     "NOTICE",
     "README.md",
     "GUARANTEES.md",
+    "deploy/bazaar.service",
     "docs/client.md",
     "docs/dashboard.json",
     "docs/course/1-durable.md",
@@ -203,6 +205,14 @@ test("the example test in docs/test-your-shop.md passes, and its client has a ty
   await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module node16 --noEmit typed.?ts`);
 });
 
+// Only the full test run (`npm run prove`) includes these tests, because guides.test.ts runs the same examples from the
+// sources.
+for (const { path, markdown } of guides) {
+  fullTest(`the examples of ${path} print what the page shows with the installed packages`, async () => {
+    assert.deepEqual(await runGuide(markdown, join(terminal.directory, "node_modules")), []);
+  });
+}
+
 // This test only imitates Jest's environment. test/toolchains runs the real Jest.
 test("the packages bazaar and bazaar-client work with `require()`, share the ClientFailure error type, and need no global crypto", async () => {
   const program = `delete globalThis.crypto;
@@ -292,7 +302,7 @@ if (isFullDepth) {
   // second time.
   test("installing Bazaar from a git URL gives the same files as installing the packed tarball", async (t) => {
     const repository = join(terminal.directory, "repository");
-    for (const name of ["bin", "docs", "lab", "published", "scripts", "src"])
+    for (const name of ["bin", "deploy", "docs", "lab", "published", "scripts", "src"])
       cpSync(join(root, name), join(repository, name), { recursive: true });
     for (const name of globSync("{*.md,LICENSE,NOTICE,tsconfig*.json}", { cwd: root })) {
       cpSync(join(root, name), join(repository, name));
