@@ -21,7 +21,7 @@ const fetchAsBrowser = (path: string, method = "GET") =>
 
 test("a browser gets a start page that lists the running processes, and all its links work", async () => {
   const first = await fetchAsBrowser("/");
-  assert.match(await first.text(), /The market “stocks” runs here/);
+  assert.match(await first.text(), /keeps the stock and orders of “stocks”/);
   const seen = new Set(["/"]);
   const broken: string[] = [];
   const sections = new Set<string>();
@@ -131,7 +131,7 @@ test("a manual page embeds its image, and its sidebar shows the table of content
   const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
   assert.deepEqual(
     Array.from(side.matchAll(/<details( open)?><summary>(\w+)/g), ([, open = "", title]) => title + open),
-    ["Start", "Build", "Manage", "Sell open", "Handle", "Operate", "Learn", "Reference", "Design"],
+    ["Start", "Course", "Build", "Sell open", "Office", "Operate", "Reference", "Design"],
   );
   assert.match(side, /href="..\/docs\/run-a-sale.md" aria-current="page"/);
 });
@@ -163,7 +163,7 @@ test("a visitor without an API key sees the manual but no processes with `--acce
   const closed = (access: "shop" | "private") => startWorldForTest(t, { config: { access, run: 1 } });
   const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
   const start = await (await fetchAsBrowser(shop.url)).text();
-  assert.match(start, /A market runs here.*href="office\/"/s);
+  assert.match(start, /keeps the stock and orders of a shop.*href="office\/"/s);
   assert.doesNotMatch(start, /Processes|“stocks”/);
   for (const path of ["/docs/client.md", "/search.html?q=key"])
     assert.equal((await fetchAsBrowser(shop.url + path)).status, 200, path);

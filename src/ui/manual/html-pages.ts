@@ -101,7 +101,7 @@ async function renderStartPage(
   root: string,
 ): Promise<string> {
   const cluster = await supervisor?.cluster().catch(() => undefined);
-  const market = cluster === undefined ? "A market" : `The market “${escapeHtml(cluster.market)}”`;
+  const market = cluster === undefined ? "a shop" : `“${escapeHtml(cluster.market)}”`;
   const to = (path: string, text: string): string => renderLink(root + path, text);
   const lists = sections.map(({ title, entries }) => {
     const items = entries.map(({ path, title }) => `<li>${to(path, title)}</li>\n`);
@@ -112,7 +112,7 @@ ${renderProcessTable(cluster)}
 <p>${to("metrics", "Metrics")} of all processes</p></section>`;
   const body = `<main id="_main" class="start">
 <h1>Bazaar</h1>
-<p>${market} runs here: ${to(`api/${resource}`, `its ${resource}`)}.</p>
+<p>This server keeps the stock and orders of ${market}. ${to(`api/${resource}`, "List its items as JSON")}.</p>
 <div class="columns">
 <section class="card"><h2>${to("office/", "Back office")}</h2><p>Today's sales, orders, items and stock.</p></section>
 <section class="card"><h2>${to("docs/README.md", "Manual")}</h2><p>How to sell with Bazaar, how to operate it, and how it works.</p></section>
