@@ -186,9 +186,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
       (name) => `"${enumValuesOf(named(name).properties?.kind)}": ${objectParser(name, named(name), common)}`,
     );
 
-  const errors = present(named("Error").properties?.error?.oneOf, "the kinds of errors").map(
-    referencedSchemaName,
-  );
+  const errors = present(named("ErrorDetails").oneOf, "the kinds of errors").map(referencedSchemaName);
   const refusals = errors.map((name) => {
     const { code: _code, message: _message, reason, ...facts } = named(name).properties ?? {};
     const parsers = Object.entries(facts).map(

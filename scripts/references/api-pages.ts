@@ -26,6 +26,8 @@ interface Parameter {
 interface Operation {
   readonly "x-topic": string;
   readonly summary: string;
+  /** Who may call it. */
+  readonly description: string;
   readonly parameters: readonly Parameter[];
   readonly requestBody?: { readonly content: Content };
   /** The replies, keyed by status. For an error status, `description` lists the possible reasons. */
@@ -41,18 +43,24 @@ interface Api {
 }
 
 const apis = [...featureApis, { routes: operationalRoutes }];
-const { paths, components } = describeApi(apis, { resource: "stocks" }) as unknown as Api;
+const { paths, components } = describeApi(apis, { resource: "items" }) as unknown as Api;
 const errorsByReason = collectErrorKinds(apis);
 
 /** Fills in the meanings that the schema of the object or route `owner` leaves out. */
 const withMeanings = (owner: string, rows: readonly Row[]): readonly Row[] =>
   rows.map(([path = "", type = "", meaning]) => [path, type, meaning || meaningOf(owner, path)]);
 
-const linkToRoute = (route: string): string =>
-  `[${inlineCode(route)}](#${route
+const anchorOf = (route: string): string =>
+  route
     .toLowerCase()
     .replace(" ", "-")
-    .replace(/[^\w-]/g, "")})`;
+    .replace(/[^\w-]/g, "");
+
+const linkToRoute = (route: string): string => `[${inlineCode(route)}](#${anchorOf(route)})`;
+
+/** Released manuals call the items `stocks`. This keeps the links to those sections working. */
+const releasedAnchor = (route: string): string =>
+  route.includes(" /items") ? `<a id="${anchorOf(route.replace("items", "stocks"))}"></a>` : "";
 
 /** Resolves the members of a `oneOf` union to their schemas, keyed by schema name. */
 function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Schema> {
@@ -60,7 +68,7 @@ function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Sch
   return new Map(names.map((name) => [name, present(components.schemas[name], name)]));
 }
 
-const errorSchemas = resolveUnionMembers(components.schemas.Error?.properties?.error);
+const errorSchemas = resolveUnionMembers(components.schemas.ErrorDetails);
 const changeSchemas = resolveUnionMembers(components.schemas.Change);
 
 function describeContent(
@@ -141,19 +149,25 @@ function describeRequest(
   fieldTable: TableWriter,
   parameterTable: TableWriter,
 ): MarkdownBlocks {
-  const { summary, parameters, requestBody, responses } = operation;
+  const { summary, description, parameters, requestBody, responses } = operation;
+  const accessAndExample = [`**Access:** ${description}`, exampleBlock(name)];
   const describeReply = (): MarkdownBlocks =>
     describeContent(name, "Reply", present(responses[200], `the reply of ${name}`).content, fieldTable);
   const first =
     requests.find((other) => behaviourOf(other.operation) === behaviourOf(operation))?.name ?? name;
   if (first !== name)
-    return [`### ${inlineCode(name)}`, `Works like ${linkToRoute(first)}.`, ...describeReply()];
+    return [
+      `### ${inlineCode(name)}`,
+      `Works like ${linkToRoute(first)}.`,
+      ...accessAndExample,
+      ...describeReply(),
+    ];
   const query = parameters.filter((parameter) => parameter.in === "query");
   const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
   return [
     `### ${inlineCode(name)}`,
-    toMarkdown(summary),
-    exampleBlock(name),
+    releasedAnchor(name) + toMarkdown(summary),
+    ...accessAndExample,
     own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
     ...parameterTable(linkToRoute(name), own.map(rowOfParameter)),
     ...(requestBody ? describeContent(name, "Body", requestBody.content, fieldTable) : []),
@@ -166,9 +180,10 @@ function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
   const parameterTable = createTableWriter(["parameter", "type", "meaning"]);
   return [
     "# Requests",
-    "[HTTP API](../api.md) has the rules for all requests. `stocks` stands for the market's word for its items. A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not repeated for each.",
-    "[Access](../access.md#who-may-call-what) says who may make each request.",
-    "A JSON reply has its result in `data`. Send bodies with `Content-Type: application/json`. Examples show only the main fields of a reply, and `$HOLD` stands for a hold's `id`.",
+    "This page lists every request. [HTTP API](../api.md) has the rules that they share. Send bodies with `Content-Type: application/json`. A JSON reply has its result in `data`.",
+    "A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not repeated for each.",
+    "Send your key as `Authorization: Bearer SECRET`. A shop from `bazaar init` has the access `shop`, so the exceptions for `open` access do not apply to it. [Access](../access.md) explains keys, scopes and buyers' tokens.",
+    "The examples were recorded from such a shop, with an `admin` key. Another market may have another word than `items` in its paths, such as `stocks`. In the examples, `…` replaces values that differ from run to run, and the rest of a long list.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,
       ...ofTopic.flatMap(({ name, operation }) =>
@@ -239,7 +254,7 @@ const baseObjects = [
 
 function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
   const names = Object.keys(components.schemas)
-    .filter((name) => name !== "Error" && !errorSchemas.has(name) && !changeSchemas.has(name))
+    .filter((name) => !name.startsWith("Error") && !errorSchemas.has(name) && !changeSchemas.has(name))
     .sort();
   const describeObject = (name: string): MarkdownBlocks => {
     if (name === "Change") return describeChanges(fieldTable);

@@ -15,7 +15,7 @@ export interface components {
             readonly volume?: number;
             /** @description The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later. */
             readonly sellVolume?: number;
-            /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`. */
+            /** @description Units that customers have bought, also in bundles, less cancellations, returns and units sold to the market. Absent if sales figures are hidden from the caller. */
             readonly unitsSold?: number;
             readonly title?: string;
             readonly topic?: string;
@@ -37,15 +37,15 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+            /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
             readonly hidden?: boolean;
-            /** @description Its sale dates and limits also apply to the items that use it. */
+            /** @description Its sale dates and limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
             /** @description Sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
-            /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
+            /** @description Sold units that are not shipped yet. Absent if the item does not ship, or if sales figures are hidden from the caller. */
             readonly committed?: number;
-            /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
+            /** @description Units on the shelf: available, held and committed ones. Present whenever `committed` is. */
             readonly onHand?: number;
             /** @description What one unit is, such as `g`. */
             readonly unit?: string;
@@ -53,7 +53,7 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description The terms that the product's variants share. The item's own fields show the stricter of both. */
+            /** @description The limits and sale dates that the product's variants share. Where the item has its own too, the item's fields show the stricter value. */
             readonly productTerms?: {
                 /** @description A retired item cannot be ordered, and is missing from lists. */
                 readonly retired?: boolean;
@@ -71,9 +71,9 @@ export interface components {
                  * @description When sales end.
                  */
                 readonly availableUntil?: string;
-                /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+                /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
                 readonly hidden?: boolean;
-                /** @description Its sale dates and limits also apply to the items that use it. */
+                /** @description Its sale dates and limits also apply to the bundles that contain it. */
                 readonly coversBundles?: boolean;
                 /** @description Sold units count as `committed` until they are shipped. */
                 readonly requiresShipping?: boolean;
@@ -85,7 +85,7 @@ export interface components {
             }[];
             /** @description The free units of the item's own stock, if it also has `uses`. */
             readonly ownQuantity?: number;
-            /** @description Absent if the item's only location has always been `default`. */
+            /** @description The stock at each location. Absent if the item's only location has always been `default`. */
             readonly locations?: readonly components["schemas"]["LocationStock"][];
         };
         /**
@@ -96,7 +96,7 @@ export interface components {
          *     }
          */
         readonly NewItem: {
-            /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
+            /** @description The item's name, which must be unique and not only digits. Orders keep the name that they were placed under. */
             readonly name: string;
             /** @description A longer name. */
             readonly title?: string;
@@ -104,7 +104,7 @@ export interface components {
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
-            /** @description In the currency's smallest unit, such as cents. */
+            /** @description The unit price in the currency's smallest unit, such as cents. */
             readonly priceMinor: number;
             /** @description The initial stock. If omitted with `uses`, the item has no stock of its own. */
             readonly quantity?: number;
@@ -122,15 +122,15 @@ export interface components {
             /** @description Each unit that is sold also takes these units of other items. */
             readonly uses?: readonly ({
                 readonly name: string;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly id: number;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly sku: string;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             })[];
             /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
@@ -149,9 +149,9 @@ export interface components {
              * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
             readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
@@ -166,7 +166,7 @@ export interface components {
          *     }
          */
         readonly ItemChange: {
-            /** @description In the currency's smallest unit, such as cents. */
+            /** @description The unit price in the currency's smallest unit, such as cents. */
             readonly priceMinor?: number;
             /** @description Units to add to the stock, or to remove if negative. */
             readonly delta?: number;
@@ -176,11 +176,11 @@ export interface components {
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
-            /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
+            /** @description The item's name, which must be unique and not only digits. Orders keep the name that they were placed under. */
             readonly name?: string;
-            /** @description For a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
+            /** @description For a count: the units on the shelf, including those that are held or wait to be shipped. Leave out units that were sold while the item did not require shipping. */
             readonly onHand?: number;
-            /** @description For a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
+            /** @description For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
             readonly expected?: number;
             /** @description The location of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
@@ -192,15 +192,15 @@ export interface components {
             /** @description Each unit that is sold also takes these units of other items. `null` removes it. */
             readonly uses?: readonly ({
                 readonly name: string;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly id: number;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly sku: string;
-                /** @description By default 1. */
+                /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             })[] | null;
             /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
@@ -219,9 +219,9 @@ export interface components {
              * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
             readonly coversBundles?: boolean | null;
             /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
@@ -239,14 +239,14 @@ export interface components {
             /** @enum {string} */
             readonly status: "filled" | "cancelled";
             readonly lines: readonly components["schemas"]["OrderLine"][];
-            /** @description In the currency's main unit. */
+            /** @description The goods' total in the currency's main unit, such as euros. */
             readonly total: number;
-            /** @description In the currency's smallest unit, such as cents. */
+            /** @description The goods' total in the currency's smallest unit, such as cents. */
             readonly totalMinor: number;
             readonly currency: string;
             /** Format: date-time */
             readonly at: string;
-            /** @description `name`, `quantity` and `price` are absent if there are several lines. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -275,11 +275,11 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The sum over returns, refunds and the cancellation, less reversals. Absent: 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what is left to refund for its units that are not returned, with what reversed refunds withheld from its returns. Absent if no refund has changed it, or if the order is cancelled. */
+            /** @description For each line, what a return of all its remaining units would refund. If a refund lowered an earlier return and was then reversed, this includes the difference. Absent if no refund has changed these amounts, or if the order is cancelled. */
             readonly returnableMinor?: readonly number[];
-            /** @description What reversed refunds have left unpaid of returns or the cancellation. */
+            /** @description What the shop still owes for returns or the cancellation, because refunds were reversed. */
             readonly owedMinor?: number;
-            /** @description How many of the first refunds and reversals follow rules before 11. */
+            /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. */
             readonly olderRefundSteps?: number;
             /** @description Refunds without goods. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
@@ -297,7 +297,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description All that was paid for it, if a request has stated the amount. */
+            /** @description The total that was paid for the order, if a request has stated it. */
             readonly paidMinor?: number;
             /** @description The reference with which it was placed, if that was corrected. */
             readonly originalReference?: string;
@@ -311,22 +311,22 @@ export interface components {
                 readonly paidElsewhereMinor?: number;
             };
             /**
-             * @description Absent if nothing ships, or if the order is cancelled.
+             * @description How much of the order has been shipped. Absent if nothing requires shipping, or if the order is cancelled.
              * @enum {string}
              */
             readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
             /** Format: date-time */
             readonly cancelledAt?: string;
-            /** @description The order stays `filled`. Cancelling it later returns only the rest. */
+            /** @description The order's returns. They leave its status `filled`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Only in the reply to a refund or return that closed more debt than it paid, or to a correction that has `misallocated`. */
+            /** @description Warnings for staff. The reply to a refund or return has one if `owedMinor` fell by more than was refunded. The reply to a correction has them if it has `misallocated`. */
             readonly warnings?: readonly string[];
-            /** @description Only in the reply to a correction: refunds that have taken from other parts than they were for. */
+            /** @description Only in the reply to a correction. Lists refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part. */
             readonly misallocated?: readonly {
                 /** @description The refund to correct with `reallocate`. */
                 readonly refundId: number;
-                /** @description What its own parts could bear now. */
+                /** @description The amount that can now be moved back to the parts that the refund was meant for. */
                 readonly amountMinor: number;
                 /** @description Set if it is an exchange's credit, which cannot be corrected. */
                 readonly exchangedFor?: number;
@@ -344,7 +344,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -359,7 +359,7 @@ export interface components {
             readonly adjustments?: readonly {
                 /** @enum {string} */
                 readonly kind: "shipping" | "fee" | "tax" | "discount";
-                /** @description Negative for a discount, and for nothing else. */
+                /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
                 /** @description The line to which it applies, from 0. */
@@ -383,7 +383,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -398,7 +398,7 @@ export interface components {
             readonly adjustments?: readonly {
                 /** @enum {string} */
                 readonly kind: "shipping" | "fee" | "tax" | "discount";
-                /** @description Negative for a discount, and for nothing else. */
+                /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
                 /** @description The line to which it applies, from 0. */
@@ -420,7 +420,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -435,7 +435,7 @@ export interface components {
             readonly adjustments?: readonly {
                 /** @enum {string} */
                 readonly kind: "shipping" | "fee" | "tax" | "discount";
-                /** @description Negative for a discount, and for nothing else. */
+                /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
                 /** @description The line to which it applies, from 0. */
@@ -527,26 +527,26 @@ export interface components {
             readonly location?: string;
             /** @description With `restock: false`: the location whose shelf lacks the unshipped units, as on the pick list. */
             readonly missingAt?: string;
-            /** @description By default the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
+            /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
         readonly Hold: {
-            /** @description Also the hold's secret: whoever has it can see, extend, confirm and release the hold. */
+            /** @description The hold's id. Keep it secret in a market with `open` access, where the id alone lets anybody change or confirm the hold. */
             readonly id: string;
             /** @enum {string} */
             readonly status: "active" | "confirmed" | "released" | "expired";
             /** @description Starts at 1, and increases whenever the lines change. */
             readonly version: number;
             readonly lines: readonly components["schemas"]["OrderLine"][];
-            /** @description In the currency's main unit. */
+            /** @description The goods' total in the currency's main unit, such as euros. */
             readonly total: number;
-            /** @description In the currency's smallest unit, such as cents. */
+            /** @description The goods' total in the currency's smallest unit, such as cents. */
             readonly totalMinor: number;
             readonly currency: string;
             /** Format: date-time */
@@ -556,7 +556,7 @@ export interface components {
              * @description The deadline for confirming the hold.
              */
             readonly expiresAt: string;
-            /** @description `name`, `quantity` and `price` are absent if there are several lines. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -569,7 +569,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description The hold is an offer to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description It was confirmed with `ifExpired` and a `reference`, which its order has. */
+            /** @description True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference. */
             readonly settled?: boolean;
             /** @description The payment arrived after the hold ended, and its units could not be retaken. */
             readonly refundDue?: boolean;
@@ -585,7 +585,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -608,7 +608,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -629,7 +629,7 @@ export interface components {
             readonly type?: "buy";
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
@@ -653,7 +653,7 @@ export interface components {
             readonly adjustments?: readonly {
                 /** @enum {string} */
                 readonly kind: "shipping" | "fee" | "tax" | "discount";
-                /** @description Negative for a discount, and for nothing else. */
+                /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
                 /** @description The line to which it applies, from 0. */
@@ -668,14 +668,14 @@ export interface components {
                  */
                 readonly of?: "shipping";
             }[];
-            /** @description What was paid. If goods and adjustments have another sum, nothing happens. */
+            /** @description The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused. */
             readonly grandTotalMinor?: number;
             /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
             /**
-             * @description `retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.
+             * @description With `retake`, an expired or released hold still becomes an order if its units can be bought. Otherwise the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.
              * @enum {string}
              */
             readonly ifExpired?: "retake";
@@ -688,7 +688,7 @@ export interface components {
              * @enum {string}
              */
             readonly status: "active" | "failing" | "failed";
-            /** @description The receiver has every change up to this position that it wants, unless it was skipped. */
+            /** @description The log position up to which all changes of the webhook's types were delivered or skipped. */
             readonly delivered: number;
             /** Format: date-time */
             readonly addedAt: string;
@@ -696,14 +696,14 @@ export interface components {
             readonly types?: readonly string[];
             /** @description These events are never sent. */
             readonly excludeTypes?: readonly string[];
-            /** @description The requests that may be in flight. Only a hold and its order then stay in sequence, and so do all changes that belong to neither. Default: one by one, in the order of the feed. */
+            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. So do the changes that belong to no hold or order. By default, all changes are sent one by one. */
             readonly concurrency?: number;
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description With `failing`: these changes, those behind them, and others that later changes have passed. At 1,000, the webhook waits. */
+            /** @description Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. At 1,000, the webhook waits. */
             readonly pending?: number;
             /** @description In the list: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
@@ -714,7 +714,7 @@ export interface components {
             readonly overlapEndsAt?: string;
             /** @description After a removal: the number of undelivered changes. The feed keeps them. */
             readonly dropped?: number;
-            /** @description More than `dropped` may be undelivered. */
+            /** @description True if more changes than `dropped` may be undelivered. */
             readonly countIncomplete?: boolean;
         };
         readonly Imported: {
@@ -763,7 +763,7 @@ export interface components {
                 readonly name: string;
                 /** @description The units that the delivery adds, or has added earlier. */
                 readonly units: number;
-                /** @description The file's other units. Add them under another name. */
+                /** @description The units in the file that were not added. To add them, import them as a delivery with another name. */
                 readonly skippedUnits: number;
                 /** @description Set if this request added nothing, because an earlier one did. */
                 readonly alreadyAddedAt?: string;
@@ -776,7 +776,7 @@ export interface components {
                 readonly name?: string;
                 readonly sku?: string;
             }[];
-            /** @description Answer for each with `newLocation` or `sameLocation`. */
+            /** @description Locations in the file that may be existing ones under another name. Answer for each with `newLocation` or `sameLocation`. */
             readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {
@@ -788,9 +788,9 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf. */
+            /** @description Add this to the location's `onHand` too. It counts held or sold units that lie at another location than the one where they were reserved. */
             readonly displaced?: number;
-            /** @description Absent: `default`. */
+            /** @description The location's name. Absent: `default`. */
             readonly location?: string;
             /** @description The change of the units at a location that does not sell. */
             readonly aside?: number;
@@ -865,15 +865,15 @@ export interface components {
          */
         readonly PaymentChange: {
             /**
-             * @description How the order, or an exchange's difference in either direction, was paid.
+             * @description How the order was paid. For an order from an exchange: how the price difference was paid or refunded.
              * @enum {string}
              */
             readonly paid: "provider" | "elsewhere" | "unpaid";
             /** @description With `provider`: the payment's id. Without it, an exchange's order inherits its reference. */
             readonly reference?: string;
-            /** @description With `elsewhere` or a `reference`: all that was paid for this order, at most its charge. It replaces an earlier amount. By default that amount stays, or else the whole charge was paid. */
+            /** @description With `elsewhere` or a `reference`: the total paid for this order so far, at most what it costs. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid. */
             readonly amountMinor?: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -886,7 +886,7 @@ export interface components {
         readonly SettlementByHand: {
             /** @description The purchase's `version` that you saw. */
             readonly version: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -902,7 +902,7 @@ export interface components {
             /** @description The purchase's `version` that you saw. */
             readonly version: number;
             /**
-             * @description What the comparison with the provider found. All but `settled` need staff.
+             * @description What the comparison with the provider found. Staff must look at every outcome other than `settled`.
              * @enum {string}
              */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
@@ -911,7 +911,7 @@ export interface components {
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description What is owed, lacking or in doubt. */
+            /** @description The amount that is owed, missing or in doubt. */
             readonly amountMinor: number;
             /** @description The sum of all failed transfers that the program has seen. By default it stays as it was. */
             readonly failedMinor?: number;
@@ -938,13 +938,13 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+            /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
             readonly hidden?: boolean;
-            /** @description Its sale dates and limits also apply to the items that use it. */
+            /** @description Its sale dates and limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
             /** @description Sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
-            /** @description Only in the reply and the change of a rename. */
+            /** @description The product's previous name. Present only in the reply to a renaming, and in its entry in the change feed. */
             readonly formerName?: string;
         };
         /**
@@ -953,7 +953,7 @@ export interface components {
          *     }
          */
         readonly ProductChange: {
-            /** @description The product keeps its terms, its customers' counts and its sale. */
+            /** @description A new name. The product keeps its limits and its sale, and earlier purchases still count towards the limits. */
             readonly name?: string;
             /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
             readonly retired?: boolean | null;
@@ -971,9 +971,9 @@ export interface components {
              * @description When its sales end; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
             readonly coversBundles?: boolean | null;
         };
         readonly Location: {
@@ -1035,7 +1035,7 @@ export interface components {
         readonly HoldRelease: {
             /** @description Only the holds of this customer. */
             readonly customer?: string;
-            /** @description Only holds with units of this item, also through `uses`. */
+            /** @description Only holds with units of this item, directly or through a bundle. */
             readonly name?: string;
             readonly ids?: readonly string[];
             /** @description `false`: the units are written off, instead of being sold again. */
@@ -1056,7 +1056,7 @@ export interface components {
             readonly seedHash: string;
             /** @description How many buyers were let in. Absent only if sales figures are hidden from the caller. */
             readonly admitted?: number;
-            /** @description How many of them have ordered or made a hold. Absent like `admitted`. */
+            /** @description How many admitted buyers have ordered or made a hold. Absent if sales figures are hidden from the caller. */
             readonly buyers?: number;
             /** @description The seed of the queue's lottery, revealed two seconds after the opening. */
             readonly seed?: string;
@@ -1064,10 +1064,10 @@ export interface components {
             readonly available?: number;
             /** @description Units in holds, which may come back. */
             readonly held?: number;
-            /** @description How many units one admission can take, if that is limited. */
+            /** @description How many units an admitted buyer may order or hold, if that is limited. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description Absent until one is chosen; `total` applies meanwhile.
+             * @description How the stock limits the number of admitted buyers. Absent: `total`.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1075,7 +1075,7 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
-            /** @description Seconds for which nobody is admitted, because a crowd is still pausing after the opening or a restore. */
+            /** @description Seconds until admissions begin. After the opening or a restore, a sale with a long queue waits until all buyers have had time to poll again. */
             readonly admitsIn?: number;
         };
         /**
@@ -1095,15 +1095,15 @@ export interface components {
             readonly products?: readonly string[];
             /**
              * Format: date-time
-             * @description By default now. Whoever comes earlier gets a random place.
+             * @description When the sale opens; by default now. Buyers who join the queue earlier get random places.
              */
             readonly opensAt?: string;
-            /** @description Whether the shop's server may issue admissions. */
+            /** @description Whether your server may admit chosen customers without queueing. */
             readonly presale?: boolean;
-            /** @description How many units one admission can take. A buyer is admitted only when so many are free for them. */
+            /** @description How many units an admitted buyer may order or hold. A buyer is admitted only when that many are available for them. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description `scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1111,7 +1111,7 @@ export interface components {
             readonly admissionSeconds?: number;
         };
         readonly Place: {
-            /** @description Send it with the next call, and with the order or hold. */
+            /** @description The buyer's ticket. Send it with the next call, and with the order or hold. */
             readonly ticket: string;
             /**
              * @description `missed`: the buyer missed their turn, and is now last.
@@ -1136,7 +1136,7 @@ export interface components {
             readonly expiresIn?: number;
         };
         readonly WaitingListEntry: {
-            /** @description Also the id of its offer, and a secret like that of every hold. */
+            /** @description The entry's id. When units are offered to the customer, their hold gets the same id. */
             readonly id: string;
             /** @enum {string} */
             readonly status: "waiting" | "left";
@@ -1160,9 +1160,9 @@ export interface components {
         readonly NewWaitingListEntry: {
             readonly name?: string;
             readonly sku?: string;
-            /** @description By default 1. An offer has all of them. */
+            /** @description How many units the customer wants; by default 1. They are offered only all together. */
             readonly quantity?: number;
-            /** @description Required without a buyer's token. */
+            /** @description The customer who waits. Required unless the request has a buyer's token. */
             readonly customer?: string;
             /** @description The offer gets this reference. */
             readonly reference?: string;
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description What the unshipped units take from the shelves. The reply to a change shows where they are booked instead. */
+            /** @description The pick list: which units to take from which location. In the reply to a change, it shows the locations where the order reserved them instead. */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1302,7 +1302,7 @@ export interface components {
                 readonly [key: string]: string;
             };
             /**
-             * @description Absent if nothing ships, or if the order is cancelled.
+             * @description How much of the order has been shipped. Absent if nothing requires shipping, or if the order is cancelled.
              * @enum {string}
              */
             readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
@@ -1327,7 +1327,7 @@ export interface components {
             };
             /** @description The buyer has yet to pay some or all of it, or of an earlier order of its purchase. The reply to a change omits this. */
             readonly unpaid?: boolean;
-            /** @description Instead of `unpaid`: it is not recorded as fully paid, and what is open is not known. */
+            /** @description Replaces `unpaid` if the order is not recorded as fully paid, and the unpaid amount is unknown. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
@@ -1363,38 +1363,38 @@ export interface components {
         readonly Purchase: {
             /** @description The first order and those of its exchanges, oldest first. */
             readonly orders: readonly number[];
-            /** @description Their distinct references, oldest first. */
+            /** @description The distinct payment references of these orders, oldest first. */
             readonly references: readonly string[];
-            /** @description Those that cost money but have no reference, as after an erasure, unless they are unpaid or were paid elsewhere. */
+            /** @description The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out. */
             readonly unreferencedOrders: readonly number[];
-            /** @description Orders that a restore dropped, or beyond the limit of 200. */
+            /** @description Orders that are left out, because a restore dropped them or the purchase has more than 200. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
+            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
             readonly providerBalanceMinor?: number;
-            /** @description The position of its last change of money, or of its last outcome. If it is absent, the market cannot record outcomes yet. */
+            /** @description Changes whenever the purchase's money or its payout's outcome changes. It is the log position of that change. If it is absent, the market cannot record outcomes yet. */
             readonly version?: number;
             /** @description How each order was paid. */
             readonly payments?: readonly {
                 readonly order: number;
-                /** @description The stated amount of its payment. Otherwise its total, or an exchange's difference, which may be negative. */
+                /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
-                 * @description `unstated` if it has no reference, or only an inherited one.
+                 * @description How the order was paid. It is `unstated` if the order has no reference, or only one that an exchange copied from an earlier order.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
                 /** @description What the buyer has yet to pay for it, if anything. */
                 readonly unpaidMinor?: number;
-                /** @description True if it is not recorded as fully paid, and what is open is not known. */
+                /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. */
                 readonly unpaidUnknown?: boolean;
             }[];
-            /** @description The ids that `references` had before any correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it. */
+            /** @description Payment ids from before a correction, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
             /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
             readonly sharedWith?: readonly number[];
-            /** @description All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not, less what payments with a stated amount have set off. */
+            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. It excludes refunds that were offset against the unpaid rest of a partial payment. */
             readonly payableMinor?: number;
             /** @description The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
             readonly confirmedMinor?: number;
@@ -1410,11 +1410,11 @@ export interface components {
             /** @description The latest outcome. */
             readonly payout?: {
                 /**
-                 * @description What the comparison with the provider found. All but `settled` need staff.
+                 * @description What the comparison with the provider found. Staff must look at every outcome other than `settled`.
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description What is owed, lacking or in doubt. */
+                /** @description The amount that is owed, missing or in doubt. */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
@@ -1440,7 +1440,7 @@ export interface components {
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description What is owed, lacking or in doubt. */
+                /** @description The amount that is owed, missing or in doubt. */
                 readonly amountMinor: number;
             };
         };
@@ -1456,7 +1456,7 @@ export interface components {
             /** @description The right amount, or 0 to withdraw the refund. */
             readonly refundMinor?: number;
             /**
-             * @description What it is for. `order` means all parts, in proportion.
+             * @description The part of the order that is refunded. `order` spreads the refund proportionally over all parts.
              * @enum {string}
              */
             readonly of?: "goods" | "shipping" | "fee" | "order";
@@ -1466,11 +1466,11 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description Takes the refund from the parts as they are now, even if its amount stays. Default: false. */
+            /** @description Divides the refund anew among goods, shipping and fees, even if its amount stays. Use it for a refund that `misallocated` names. Default: false. */
             readonly reallocate?: boolean;
-            /** @description Marks the refund of what the correction frees as paid elsewhere. Default: false. */
+            /** @description If the wrong refund made a later return or cancellation refund too little, the correction adds a refund of the difference. True marks that refund as paid outside the payment provider. Default: false. */
             readonly freedPaidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1499,11 +1499,11 @@ export interface components {
         readonly SaleChange: {
             /**
              * Format: date-time
-             * @description A past time means now.
+             * @description When the sale opens. A time in the past opens it now.
              */
             readonly opensAt?: string;
             /**
-             * @description `scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1511,7 +1511,7 @@ export interface components {
         readonly SaleWarning: {
             /** @enum {string} */
             readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms";
-            /** @description The sale, or for `bypassed-terms` the used item. */
+            /** @description The sale's name. For `bypassed-terms`, the name of the item whose limits a bundle bypasses. */
             readonly name: string;
             readonly title: string;
             readonly meaning: string;
@@ -1529,13 +1529,13 @@ export interface components {
          *     }
          */
         readonly NewFulfillment: {
-            /** @description By default all units that are still to ship. */
+            /** @description The units in the parcel. Default: all units that are still to ship. */
             readonly lines?: readonly {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description Where the parcel leaves. By default each unit leaves from where it is booked, or from the shelf that keeps a unit in its place. */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another parcel took that unit, it leaves the location that has its substitute. */
             readonly location?: string;
             /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. List all parts of a line, or none. `location` applies to the other lines. */
             readonly parts?: readonly {
@@ -1543,16 +1543,16 @@ export interface components {
                 readonly line: number;
                 /** @description The item's id. */
                 readonly id: number;
-                /** @description Ignored. */
+                /** @description Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`. */
                 readonly name?: string;
-                /** @description Ignored. */
+                /** @description Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`. */
                 readonly sku?: string;
                 readonly quantity: number;
                 readonly location: string;
             }[];
             /** @description For example the carrier and the parcel's number. */
             readonly tracking?: string;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1566,7 +1566,7 @@ export interface components {
         readonly TrackingChange: {
             readonly id: number;
             readonly tracking: string | null;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1579,17 +1579,17 @@ export interface components {
         readonly NewRefund: {
             readonly refundMinor: number;
             /**
-             * @description What it is for. By default all that is left, in proportion.
+             * @description The part of the order that is refunded. By default the refund is spread over all parts, in proportion to what is left to refund of each.
              * @enum {string}
              */
             readonly of?: "goods" | "shipping" | "fee";
             /** @description Instead of `of`: the line that it is for, from 0. */
             readonly line?: number;
-            /** @description Your text for the refund, such as a dispute's id. If you leave out `paidElsewhere`, it makes that true. */
+            /** @description Your text for the refund, such as a dispute's id. A refund with a reference counts as paid outside the payment provider, unless you send `paidElsewhere: false`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1601,7 +1601,7 @@ export interface components {
          */
         readonly RefundReversal: {
             readonly refundId: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1636,12 +1636,12 @@ export interface components {
             readonly location?: string;
             /** @description With `restock: false`: the location whose shelf lacks the unshipped units, as on the pick list. */
             readonly missingAt?: string;
-            /** @description By default the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
+            /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @description The id of the payment for the difference. Default: the old order's reference. */
             readonly reference?: string;
-            /** @description Default: the old order's customer. */
+            /** @description The new order's customer. Default: the old order's customer. */
             readonly customer?: string;
             /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
             readonly metadata?: {
@@ -1649,14 +1649,14 @@ export interface components {
             };
             /** @description The ticket from a sale's queue. */
             readonly ticket?: string;
-            /** @description The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations. */
+            /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
             readonly adjustments?: readonly {
                 /** @enum {string} */
                 readonly kind: "shipping" | "fee" | "tax" | "discount";
-                /** @description Negative for a discount, and for nothing else. */
+                /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
                 /** @description The line to which it applies, from 0. */
@@ -1671,13 +1671,13 @@ export interface components {
                  */
                 readonly of?: "shipping";
             }[];
-            /** @description What the buyer is to pay, or to get if negative. If it is another amount, nothing happens. */
+            /** @description The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused. */
             readonly differenceMinor?: number;
             /** @description The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it. */
             readonly offer?: string;
             /** @description Whether the difference, in either direction, is paid outside the payment provider, as in cash. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1694,7 +1694,7 @@ export interface components {
             readonly metadata: {
                 readonly [key: string]: string | null;
             };
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, nothing happens. */
+            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
             readonly ifRevision?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -1713,18 +1713,18 @@ export interface components {
         readonly ItemDefaultsChange: {
             readonly requiresShipping?: boolean;
             readonly coversBundles?: boolean;
-            /** @description `null` removes it. */
+            /** @description The `unitsPerBuyer` of a new sale whose items have no limits. `null` removes this default. */
             readonly saleUnitsPerBuyer?: number | null;
         };
         readonly LocationStock: {
             readonly name: string;
             readonly quantity: number;
             readonly held: number;
-            /** @description Present only when false. */
+            /** @description False if the units at this location cannot be bought. Otherwise absent. */
             readonly sells?: boolean;
-            /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
+            /** @description Sold units that are not shipped yet. Absent if the item does not ship, or if sales figures are hidden from the caller. */
             readonly committed?: number;
-            /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
+            /** @description Units on the shelf: available, held and committed ones. Present whenever `committed` is. */
             readonly onHand?: number;
         };
         readonly OrderLine: {
@@ -1737,7 +1737,7 @@ export interface components {
             readonly sku?: string;
             /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
             readonly from?: readonly components["schemas"]["LineSource"][];
-            /** @description What each unit took of other items. */
+            /** @description For a bundle: the units of other items that each of its units contained. */
             readonly uses?: readonly {
                 readonly id: number;
                 readonly name: string;
@@ -1766,7 +1766,7 @@ export interface components {
         /** @description What the refund gives back. Without included taxes, the amounts add up to `refundMinor`. */
         readonly RefundBreakdown: {
             readonly goodsMinor: number;
-            /** @description Negative, or 0. */
+            /** @description The refund's share of the discounts, which is negative or 0. */
             readonly discountMinor: number;
             readonly shippingMinor: number;
             readonly feeMinor: number;
@@ -1787,9 +1787,9 @@ export interface components {
             readonly line?: number;
             /** @description The `refundId` of the refund that this one replaces. */
             readonly corrects?: number;
-            /** @description The `refundId` of the correction that freed this amount for units that had come back since. */
+            /** @description Present if a correction added this refund, because the wrong refund had made a later return or cancellation refund too little. It is the correction's `refundId`. */
             readonly freedBy?: number;
-            /** @description An order's returns, refunds and cancellation share one sequence, from 1. */
+            /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
@@ -1814,7 +1814,7 @@ export interface components {
                 readonly quantity: number;
             }[];
             readonly location?: string;
-            /** @description The shelves that the parcel's units left, if these are several and not where the units were booked. */
+            /** @description The locations from which the parcel's units were taken. Present if there are several, and the order had reserved the units elsewhere. */
             readonly parts?: readonly components["schemas"]["PickedPart"][];
             readonly tracking?: string;
             /** Format: date-time */
@@ -1838,7 +1838,7 @@ export interface components {
             readonly refundMinor?: number;
             /** @description The order towards which the refund was credited. Do not pay it out. */
             readonly exchangedFor?: number;
-            /** @description An order's returns, refunds and cancellation share one sequence, from 1. */
+            /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
@@ -1852,7 +1852,7 @@ export interface components {
             readonly correctedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */
             readonly paidElsewhere?: boolean;
-            /** @description How much of the units' price this return refunded beyond what was left of it. Absent: 0. */
+            /** @description How much this return refunded too much, because earlier refunds had already paid back part of the units' price. Absent: 0. */
             readonly overpaidMinor?: number;
         };
         readonly Balance: {
@@ -1863,7 +1863,7 @@ export interface components {
             readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
             /** @description What the buyer or the shop owes. It is positive. */
             readonly amountMinor?: number;
-            /** @description What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this. */
+            /** @description The total that the payment provider should have refunded. Present until a payout program confirms it. `owedBy` and `amountMinor` assume that exactly this total was refunded. */
             readonly providerRefundsMinor?: number;
         };
         readonly LineToBuy: {
@@ -1918,7 +1918,7 @@ export interface components {
                 readonly answer: string;
                 /** @description The choice in words. */
                 readonly label: string;
-                /** @description The total of the rows in question, if read in this way. */
+                /** @description How many units the rows in question add up to with this choice. */
                 readonly units?: number;
             }[];
         };

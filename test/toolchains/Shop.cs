@@ -25,9 +25,9 @@ try
 {
     await client.PostOrdersAsync("greedy", null, greedy);
 }
-catch (ApiException refusal)
+catch (ApiException<ErrorReply> refusal)
 {
-    var error = ((dynamic)refusal).Result.Error;
+    var error = refusal.Result.Error;
     Console.WriteLine($"{error.Reason}: {error.Available}");
 }
 

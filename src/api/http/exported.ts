@@ -13,7 +13,7 @@ import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
 
 const formatParameter = parameter(
-  "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. An export of orders takes every filter of the list; others take only `since` and `until`, where the call has them.",
+  "Exports the whole list as a file, instead of one page. This needs the scope `read`; for items, `stock` is enough too. An export of orders takes every filter of the list. Other exports can be filtered only by `since` and `until`, if the request has these parameters.",
   oneOfWords("csv", "jsonl"),
 );
 

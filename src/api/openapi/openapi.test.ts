@@ -109,6 +109,8 @@ describe("the OpenAPI document", () => {
       // Linters check these two; test/toolchains runs Redocly's.
       if ([oneOf, anyOf].some((union) => Array.isArray(union) && union.length < 2))
         problems.push(`${path} is a union of one`);
+      if (/^\/paths.*\/responses\/[45]\d\d\/.*\/schema$/.test(path) && !("$ref" in node))
+        problems.push(`${path} would be an error class without a name`);
       if (operationId && !security) problems.push(`${path} does not say who may call it`);
       if (allOf && Object.keys(properties as Schema).length === 0) problems.push(`${path} would be empty`);
       for (const [key, inner] of Object.entries(node)) visit(inner, `${path}/${key}`);

@@ -13,7 +13,6 @@ import { type Route, replySchemasByMediaType } from "../http/route.ts";
 import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
 import { describe } from "../http/schemas/reader.ts";
 import {
-  anyError,
   array,
   integer,
   namedSchema,
@@ -37,7 +36,7 @@ const replyHeaderDescriptions = {
   "Bazaar-Position": "The log position of the state that the answer shows.",
   "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
+    "The key with which the request can be repeated. A key that you sent stays valid. A key that Bazaar issued expires within a second of a 200, sometimes at once, unless an order in a batch got a 503 or 504.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
   Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
@@ -90,7 +89,7 @@ function errorReplySchema(kinds: readonly ErrorKind[]): Reader {
       describe(meaning, reply({ code: integer, reason: stringEnum(reason), message: string, ...facts })),
     ),
   );
-  return reply({ error: discriminatedUnion("reason", members) });
+  return reply({ error: namedSchema("ErrorDetails", discriminatedUnion("reason", members)) });
 }
 
 const accessErrors: readonly Reason[] = [
@@ -128,6 +127,7 @@ function possibleErrorReasons(route: Route<never>): readonly string[] {
   ];
 }
 
+/** All error replies share one schema, so that a generated client has one type to catch. Each lists its own reasons. */
 function errorResponses(route: Route<never>, kinds: ReadonlyMap<string, ErrorKind>): Fields {
   const errors = possibleErrorReasons(route);
   const possible = [...kinds.values()].filter(({ reason }) => errors.includes(reason));
@@ -135,15 +135,8 @@ function errorResponses(route: Route<never>, kinds: ReadonlyMap<string, ErrorKin
   const responses = statuses.map((status) => {
     const own = possible.filter((kind) => kind.status === status);
     const description = own.map(({ reason }) => reason).join(", ") || "Not sent by this version.";
-    return [
-      status,
-      {
-        description,
-        content: toContentObject(
-          replySchemasByMediaType(own.length === 0 ? anyError : errorReplySchema(own)),
-        ),
-      },
-    ];
+    const schema = { $ref: "#/components/schemas/ErrorReply" };
+    return [status, { description, content: { "application/json": { schema } } }];
   });
   return Object.fromEntries(responses);
 }
@@ -168,19 +161,20 @@ function describeParameters({ path, parameter, query = {}, changes, body }: Rout
 }
 
 const anonymousAccessTexts = {
-  shop: "Strangers may call it, unless the market is private.",
-  open: "Strangers may call it if the market is open.",
-  tokenless: "Strangers may call it if the market is open and has no token.",
-  never: "Strangers may not call it.",
+  shop: " Unless the market's access is `private`, no key is needed.",
+  open: " A market with `open` access needs no key.",
+  tokenless: " A market with `open` access needs no key, unless it has `BAZAAR_TOKEN`.",
+  never: "",
 } as const;
 
 function describeAccessRule({ keys, buyers, strangers }: AccessRule): string {
-  if (strangers === "private") return "Everybody may call it.";
+  if (strangers === "private") return "Everybody may call it, without a key.";
   const scopes =
     keys === "any"
-      ? "any key"
-      : `a key with the scope ${[...keys, "admin"].map((scope) => `\`${scope}\``).join(" or ")}`;
-  return `For ${scopes}${buyers ? ", and for buyers" : ""}. ${anonymousAccessTexts[strangers]}`;
+      ? "Any key"
+      : `A key with the scope ${[...keys, "admin"].map((scope) => `\`${scope}\``).join(" or ")}`;
+  const buyer = buyers ? ` So may a buyer's token${keys === "any" ? "" : ", for that buyer only"}.` : "";
+  return `${scopes} may call it.${buyer}${anonymousAccessTexts[strangers]}`;
 }
 
 function describeOperation(route: Route<never>, path: string, errors: Fields): Fields {
@@ -222,10 +216,10 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A further change of the location's `onHand`: held or committed units that are booked at another location than their shelf.",
+          "Add this to the location's `onHand` too. It counts held or sold units that lie at another location than the one where they were reserved.",
           integer,
         ),
-        location: describe("Absent: `default`.", string),
+        location: describe("The location's name. Absent: `default`.", string),
         aside: describe("The change of the units at a location that does not sell.", integer),
       },
     ),
@@ -298,10 +292,12 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
     paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};
-  convertToJsonSchema(
-    [namedSchema("Error", errorReplySchema([...kinds.values()])), namedSchema("Change", changeSchema(apis))],
-    schemas,
+  // A failed order in a batch is an `Error`. Replies have another name, because in C# a class `Error` cannot have a
+  // property `Error`.
+  const errors = ["Error", "ErrorReply"].map((name) =>
+    namedSchema(name, errorReplySchema([...kinds.values()])),
   );
+  convertToJsonSchema([...errors, namedSchema("Change", changeSchema(apis))], schemas);
   const describedHeaders = Object.entries(replyHeaderDescriptions).map(([name, description]) => {
     return [name, { description, schema: { type: "string" } }];
   });

@@ -32,11 +32,14 @@ export const commonErrorKinds = {
   "too-large": { status: 413, meaning: "The body is larger than the call allows." },
   "unsupported-media-type": { status: 415, meaning: "The body is not `application/json`." },
   "expectation-failed": { status: 417, meaning: "`Expect` is not `100-continue`." },
-  "idempotency-key-reused": { status: 422, meaning: "The key belongs to another request." },
+  "idempotency-key-reused": {
+    status: 422,
+    meaning: "The `Idempotency-Key` was already used for a different request.",
+  },
   "idempotency-key-expired": {
     status: 422,
     meaning:
-      "The key, which Bazaar issued, is too old. It is no longer known whether its request took effect.",
+      "The `Idempotency-Key`, which Bazaar issued, is too old. It is no longer known whether its request took effect.",
   },
   "too-many-requests": {
     status: 429,
@@ -56,7 +59,8 @@ export const commonErrorKinds = {
   },
   "outcome-unknown": {
     status: 504,
-    meaning: "The outcome was not learned in time. Repeat the request with its key.",
+    meaning:
+      "The request timed out, and may or may not have taken effect. Repeat it with the same `Idempotency-Key`.",
   },
 } as const satisfies Record<string, Pick<ErrorKind, "status" | "meaning">>;
 

@@ -124,7 +124,8 @@ export const api = featureApi({
   routes: [
     route("GET /access", {
       ...adminReadOptions,
-      summary: "The kind of access, and the limits of buyers and strangers.",
+      summary:
+        "Get the market's kind of access (`open`, `shop` or `private`), and its limits for buyers and for callers without a key.",
       reply: data(accessReply),
       handle: ({ context, http }) =>
         serveLinearizableQuery(context, http, { kind: "access" }, accessState, (rows) =>
@@ -133,7 +134,7 @@ export const api = featureApi({
     }),
     route("PATCH /access", {
       summary:
-        "Change the kind of access, or limits. The reply takes a second, in which front-ends learn of it.",
+        "Change the market's kind of access or its limits. The reply takes a second, so that every front-end can learn of the change.",
       ...adminRouteOptions,
       body: accessChangeSchema,
       reply: data(accessReply),
@@ -143,7 +144,7 @@ export const api = featureApi({
     }),
     route("GET /keys", {
       ...adminReadOptions,
-      summary: "All keys, without their secrets.",
+      summary: "List the keys, without their secrets.",
       reply: data(array(keyReply)),
       handle: ({ context, http }) =>
         serveLinearizableQuery(context, http, { kind: "access" }, accessState, ([state]) =>
@@ -172,7 +173,10 @@ export const api = featureApi({
     ),
     route(
       "POST /keys/:id/resume",
-      keyChangeOptions("active", "Accept a key again that was restored from a backup."),
+      keyChangeOptions(
+        "active",
+        "Reactivate a suspended key. Restoring a backup suspends the keys, because they may have been revoked since the backup.",
+      ),
     ),
     callerRoute,
   ],

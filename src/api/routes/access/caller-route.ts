@@ -11,7 +11,7 @@ import { array, data, integer, namedSchema, reply, string, stringEnum } from "..
 import type { AccessMaintenance } from "./access-maintenance.ts";
 
 export const callerRoute = route("GET /caller", {
-  summary: "The key of this request with its scopes, and the market's name and currency.",
+  summary: "Get the name and scopes of the key that sent this request, and the market's name and currency.",
   allow: { keys: "any", strangers: "never" },
   since: accessSince,
   reply: data(

@@ -20,7 +20,7 @@ import { readOrderHistory } from "./order-history.ts";
 
 const listChangesRoute = route("GET /changes", {
   summary:
-    "Everything that changed the market, oldest first, each change once. The feed has no end: every page has a `Link`.",
+    "Read the change feed, which lists every change of the market once, oldest first. Even the last page has a `Link` header, which leads to future changes.",
   allow: allowOperators("read"),
   since: 4,
   query: changeFilters,
@@ -31,7 +31,7 @@ const listChangesRoute = route("GET /changes", {
 
 const orderHistoryRoute = route("GET /orders/:number/history", {
   summary:
-    "The changes of the feed that concern one order, oldest first, such as its placing, fulfillments, refunds, returns and cancellation.",
+    "List the changes of one order, oldest first, such as its placing, fulfillments, refunds, returns and cancellation.",
   allow: allowOperators("read", "checkout"),
   parameter: orderPathParameter,
   query: {},

@@ -47,7 +47,7 @@ import type { ListQuery, ReadResult } from "../../http/services/replica-client.t
 
 export const changeFilters = {
   after: parameter(
-    "Only changes after this position. `Link` sets it to `next`.",
+    "Only changes after this log position. To read on, send the previous reply's `next`.",
     queryInteger(0, Number.MAX_SAFE_INTEGER - 1),
   ),
   limit: parameter(

@@ -64,11 +64,16 @@ const erasureRequestSchema = object("this request", {
   customer: optional(text),
   order: optional(
     describe(
-      "Instead of `customer`: an order that names none. Its hold and exchanges are included.",
+      "Instead of `customer`: the number of an order that has no customer. Its hold and exchanges are erased too.",
       integerIn(0, Number.MAX_SAFE_INTEGER),
     ),
   ),
-  hold: optional(describe("Instead of `customer`: a hold that names none. Its order is included.", holdId)),
+  hold: optional(
+    describe(
+      "Instead of `customer`: the id of a hold that has no customer. Its order is erased too.",
+      holdId,
+    ),
+  ),
   after: optional(erasureCursor),
 });
 
@@ -76,7 +81,7 @@ export const api = featureApi({
   routes: [
     route("POST /customers/forget", {
       summary:
-        "Erase a customer's name and references from everything that has them, and end their offers. While the reply has `next`, send the request again with it as `after`.",
+        "Erase a customer's name and references from everything that has them, and end their offers from waiting lists. If the reply has `next`, send the request again with that value as `after`.",
       allow: allowOperators(),
       since: 4,
       body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),

@@ -1,7 +1,4 @@
-/**
- * The HTTP routes for holds. A hold's id is also its secret: whoever knows the id may see, extend, release and confirm
- * it.
- */
+/** The HTTP routes for holds. A hold's id is random, because in an open market the id alone gives access to the hold. */
 
 import { holdForApi } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
@@ -128,7 +125,7 @@ const holdCounter: WriteCounterDefinition = {
 
 const routes: readonly Route<HoldLimits>[] = [
   route("POST /holds", {
-    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${defaultHoldSeconds}. Without the market's token a hold lasts ${buyerHoldSecondsMax} seconds at most, extensions included.`,
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in an order. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. A key may ask for up to a day, unless \`--longest-hold\` sets another limit. A buyer's token may ask for up to ${buyerHoldSecondsMax} seconds, extensions included. That limit also applies without a key in an \`open\` market that has \`BAZAAR_TOKEN\`.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHoldBody,
@@ -154,7 +151,7 @@ const routes: readonly Route<HoldLimits>[] = [
     },
   }),
   route("GET /holds", {
-    summary: "List active holds, oldest first. A buyer gets their own.",
+    summary: "List active holds, oldest first.",
     allow: { ...allowOperators("read", "checkout"), buyers: true },
     since: stockSince,
     query: holdFilters,
@@ -163,7 +160,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("POST /holds/release", {
     summary:
-      "Release the active holds that match all given conditions, oldest first, up to 2,000 lines or one withdrawn offer at once. If some remain, send the request again, with a new key.",
+      "Release the active holds that match all given conditions, oldest first. One request stops after 2,000 lines, or after it has withdrawn an offer to a customer on a waiting list. While `remaining` is above 0, send it again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
     since: stockSince,
     body: bulkReleaseBody,
@@ -175,7 +172,7 @@ const routes: readonly Route<HoldLimits>[] = [
     },
   }),
   route("GET /holds/:id", {
-    summary: "Look a hold up. Its id is its secret: whoever has it may see, extend, confirm and release it.",
+    summary: "Get a hold by its id. Its `status` says whether it is still active.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: 4,
     parameter: holdIdPathParameter,
@@ -186,7 +183,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("PATCH /holds/:id", {
     summary:
-      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was. Or change its `metadata`.",
+      "Change a hold's duration, its `lines` or its `metadata`. With `expiresIn`, the hold lasts at least that many seconds from now; it is never shortened. New `lines` replace the old ones, and units that stay keep their price. A refusal leaves the hold as it was.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdIdPathParameter,
     body: holdChangeBody,
@@ -220,7 +217,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("DELETE /holds/:id", {
     summary:
-      "Release a hold, which returns its units to the stock. Only the scope `checkout` may write them off instead.",
+      "Release a hold, which returns its units to the stock. With `restock: false`, the units are written off instead; a buyer's token may not ask for that.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdIdPathParameter,
     body: object("a release", { restock: restockField }),
@@ -235,7 +232,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("POST /holds/:id/confirm", {
     summary:
-      "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment. Once its lines have been changed, `version` is required. For a payment's callback, use `ifExpired`.",
+      "Turn a hold into an order, at the prices of the hold. Send the payment's id as `reference`. If the hold's lines were changed, `version` is required. If the buyer has already paid, send `ifExpired`, so that a late payment can still become an order.",
     allow: allowScopesOrOpenMarket("checkout"),
     parameter: holdIdPathParameter,
     isDirect: true,
@@ -274,7 +271,8 @@ export const api = featureApi({
   refusals: {
     "hold-not-found": {
       status: 404,
-      meaning: "There is no such hold, or it ended too long ago to be remembered: after up to a day.",
+      meaning:
+        "There is no such hold, or it ended too long ago. The market remembers an ended hold for up to a day.",
       message:
         "There is no such hold. The id is wrong, the hold is not yours, or it ended too long ago. Only GET /holds/<id> shows old holds, and only with the scope read or checkout.",
     },
@@ -316,7 +314,8 @@ export const api = featureApi({
     },
     "hold-cannot-grow": {
       status: 409,
-      meaning: "The hold lasts longer than the `secondsLeft` for which this client may hold further units.",
+      meaning:
+        "Units cannot be added, because the hold lasts longer than this caller may hold units. `secondsLeft` is the caller's limit.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>

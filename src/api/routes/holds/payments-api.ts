@@ -9,7 +9,7 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "`contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
+  "Why the payment did not become an order: `contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
 

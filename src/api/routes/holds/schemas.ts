@@ -126,12 +126,15 @@ export const confirmationBody = namedSchema(
     ),
     adjustments: optionalOrNull(adjustmentsField),
     grandTotalMinor: optional(
-      describe("What was paid. If goods and adjustments have another sum, nothing happens.", integerIn(0)),
+      describe(
+        "The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused.",
+        integerIn(0),
+      ),
     ),
     metadata: optionalOrNull(metadataField),
     ifExpired: optional(
       describe(
-        "`retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.",
+        "With `retake`, an expired or released hold still becomes an order if its units can be bought. Otherwise the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.",
         oneOfWords("retake"),
       ),
     ),
@@ -139,13 +142,16 @@ export const confirmationBody = namedSchema(
 );
 
 const customerFilter = parameter("Only the holds of this customer.", text);
-const itemNameFilter = parameter("Only holds with units of this item, also through `uses`.", text);
+const itemNameFilter = parameter("Only holds with units of this item, directly or through a bundle.", text);
 
 export const holdFilters = {
   customer: customerFilter,
   name: itemNameFilter,
   limit,
-  after: parameter("The cursor, which `Link` sets.", queryInteger(0)),
+  after: parameter(
+    "Where the page begins. The URL in the reply's `Link` header sets it for the next page.",
+    queryInteger(0),
+  ),
 };
 
 export const holdId = field(
@@ -192,7 +198,7 @@ export const holdReply = namedSchema(
   reply(
     {
       id: describe(
-        "Also the hold's secret: whoever has it can see, extend, confirm and release the hold.",
+        "The hold's id. Keep it secret in a market with `open` access, where the id alone lets anybody change or confirm the hold.",
         secret,
       ),
       status: stringEnum("active", "confirmed", "released", "expired"),
@@ -205,7 +211,10 @@ export const holdReply = namedSchema(
       metadata: metadataReply,
       endedAt: timestamp,
       offer: describe("The hold is an offer to a customer on a waiting list.", boolean),
-      settled: describe("It was confirmed with `ifExpired` and a `reference`, which its order has.", boolean),
+      settled: describe(
+        "True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference.",
+        boolean,
+      ),
       refundDue: describe(
         "The payment arrived after the hold ended, and its units could not be retaken.",
         boolean,

@@ -70,7 +70,10 @@ const importSummarySchema = namedSchema(
           {
             name: describe("The name as it was first given.", string),
             units: describe("The units that the delivery adds, or has added earlier.", integer),
-            skippedUnits: describe("The file's other units. Add them under another name.", integer),
+            skippedUnits: describe(
+              "The units in the file that were not added. To add them, import them as a delivery with another name.",
+              integer,
+            ),
           },
           {
             alreadyAddedAt: describe(
@@ -85,7 +88,10 @@ const importSummarySchema = namedSchema(
         `The first ${importLimits.listedUnknown} of them.`,
         array(reply({ line: integer }, { name: string, sku: string })),
       ),
-      doubtfulLocations: describe("Answer for each with `newLocation` or `sameLocation`.", array(string)),
+      doubtfulLocations: describe(
+        "Locations in the file that may be existing ones under another name. Answer for each with `newLocation` or `sameLocation`.",
+        array(string),
+      ),
     },
   ),
 );
@@ -95,7 +101,7 @@ export const api = featureApi({
   routes: [
     route("POST /{items}/import", {
       summary:
-        "Edit items, receive a delivery or count the stock from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
+        "Import a file from a spreadsheet or a shop system, to edit items, receive a delivery or count the stock. If any row is refused, nothing is imported. The body is the file: text, or an .xlsx workbook.",
       allow: allowOperators("stock"),
       since: 4,
       query: importOptions,

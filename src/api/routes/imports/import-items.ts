@@ -69,7 +69,7 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 
 export const importOptions = {
   job: parameter(
-    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. The last two change only stock. With a job, every doubt is a problem with `choices`. Without one, it is a warning.",
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. The last two change only stock. With a job, an ambiguous file is refused, and each problem lists `choices` for `answer`. Without a job, you get only a warning.",
     oneOfWords(...importJobs),
   ),
   answer: repeatedParameter(
@@ -106,16 +106,19 @@ export const importOptions = {
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "Confirms that this location is new. With `job=count`, it is only new to the items, and must exist.",
+    "Confirms that this location is new. With `job=count`, the location must exist, and this confirms that the items are stocked there for the first time.",
     textList,
   ),
   sameLocation: repeatedParameter("`NAME=EXISTING`: the file's name for an existing location.", textList),
-  requireLocation: parameter("Refuse a count whose units may not lie at `default`.", queryBoolean),
+  requireLocation: parameter(
+    "Refuse a count that names no location, if its items may be stocked at another location than `default`.",
+    queryBoolean,
+  ),
   refuseSurplus: parameter(
     "Refuse a count that leaves more units than it counted, as `--import-surplus ask` does.",
     queryBoolean,
   ),
-  sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
+  sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
   note: parameter("Why the stock changes. The feed shows it.", text),
   encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
 };
@@ -130,7 +133,7 @@ const choices = describe(
         answer: describe("The value for the parameter `answer`.", string),
         label: describe("The choice in words.", string),
       },
-      { units: describe("The total of the rows in question, if read in this way.", integer) },
+      { units: describe("How many units the rows in question add up to with this choice.", integer) },
     ),
   ),
 );

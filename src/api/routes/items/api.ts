@@ -72,7 +72,7 @@ const itemChangeCounter = {
 } as const;
 
 const listItemsRoute = route("GET /{items}", {
-  summary: "List items, ascending by id.",
+  summary: "List the items, by default in the order of their ids.",
   allow: allowVisitors,
   query: { ...itemFilters, ...freshnessParameters },
   reply: page(itemReply),
@@ -96,7 +96,7 @@ export const api = featureApi({
       handle: addItem,
     }),
     route("GET /{items}/:name", {
-      summary: "Look an item up by its name, or by its id if it is all digits.",
+      summary: "Get an item by its name. A name that consists only of digits is read as the item's id.",
       allow: allowVisitors,
       parameter: itemPathParameter,
       query: freshnessParameters,
@@ -106,7 +106,7 @@ export const api = featureApi({
     }),
     route("PATCH /{items}/:name", {
       summary:
-        "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
+        "Change an item, for example its price or its purchase limits. To add or remove stock, send `delta`. To record a count, send `onHand` and `expected`.",
       allow: allowOperators("stock"),
       parameter: itemPathParameter,
       unreadBody: replySchemasByMediaType(itemChangeBody),
@@ -124,7 +124,7 @@ export const api = featureApi({
     "item-added": { item: itemReply },
     "item-changed": {
       item: itemReply,
-      counted: optional(describe("Only if it was a stocktake.", boolean)),
+      counted: optional(describe("Present if the change was a count of the stock.", boolean)),
       formerPriceMinor: optional(
         describe(
           "The price before the change. Only if the price changed, and from rules version 13 on.",

@@ -29,14 +29,19 @@ const defaultsChangeBody = namedSchema(
   object("the defaults", {
     requiresShipping: optional(flag),
     coversBundles: optional(flag),
-    saleUnitsPerBuyer: optional(describe("`null` removes it.", nullable(saleUnitsPerBuyerField))),
+    saleUnitsPerBuyer: optional(
+      describe(
+        "The `unitsPerBuyer` of a new sale whose items have no limits. `null` removes this default.",
+        nullable(saleUnitsPerBuyerField),
+      ),
+    ),
   }),
 );
 
 export const api = featureApi({
   routes: [
     route("GET /item-defaults", {
-      summary: "The terms that new items and sales get unless they say otherwise.",
+      summary: "Get the default settings of new items and sales, such as whether an item requires shipping.",
       allow: allowOperators("read", "stock"),
       since: integritySince,
       query: {},
@@ -48,7 +53,7 @@ export const api = featureApi({
     }),
     route("PATCH /item-defaults", {
       summary:
-        "Change the terms that new items and sales get. Existing ones, and defaults that are not named, stay as they are.",
+        "Change the default settings of new items and sales. Existing items and sales do not change, and neither do the defaults that you leave out.",
       allow: allowOperators("stock"),
       body: annotate(defaultsChangeBody, {
         examples: [{ requiresShipping: true }],

@@ -65,8 +65,9 @@ interface TextSchemas {
   readonly other: Reader<string>;
 }
 
-const nameDescription = "Unique, and not all digits. Orders keep the name that they were placed under.";
-const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
+const nameDescription =
+  "The item's name, which must be unique and not only digits. Orders keep the name that they were placed under.";
+const itemPrice = describe("The unit price in the currency's smallest unit, such as cents.", price);
 
 const labelFields = (other: Reader<string>, entry: typeof optionalOrNull) => ({
   title: entry(describe("A longer name.", other)),
@@ -139,13 +140,13 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
-        "For a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed.",
+        "For a count: the units on the shelf, including those that are held or wait to be shipped. Leave out units that were sold while the item did not require shipping.",
         integerIn(0, stockMax),
       ),
     ),
     expected: optional(
       describe(
-        "For a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
+        "For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused.",
         integerIn(0),
       ),
     ),

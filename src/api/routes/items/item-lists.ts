@@ -35,12 +35,15 @@ export const itemFilters = {
     oneOfWords("id", "name", "stock", "sales"),
   ),
   maxQuantity: parameter(
-    "Only items that run low: at most so many units can be bought.",
+    "Only items of which at most this many units can be bought.",
     queryInteger(0, requestLimits.stockMax),
   ),
   retired: parameter("`true`: list the retired items instead of the others.", oneOfWords("true", "false")),
   limit,
-  after: parameter("The cursor, which `Link` sets.", anyText),
+  after: parameter(
+    "Where the page begins. The URL in the reply's `Link` header sets it for the next page.",
+    anyText,
+  ),
 };
 
 type ItemFilters = ValuesOf<typeof itemFilters> & { readonly isPublic?: true };

@@ -88,7 +88,9 @@ export const componentsField = describe(
   list(
     "items",
     objectWithItemReference("a use", {
-      units: optional(describe("By default 1.", integerIn(1, quantityMax))),
+      units: optional(
+        describe("How many units of that item each sold unit takes. Default: 1.", integerIn(1, quantityMax)),
+      ),
     }),
     usesPerItem,
   ),

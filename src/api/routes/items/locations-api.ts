@@ -56,7 +56,7 @@ export const api = featureApi({
   routes: [
     route("GET /locations", {
       summary:
-        "All locations, in the order of their creation. Orders without `from` take units in this order.",
+        "List the locations, oldest first. An order without `from` looks for its units in this sequence.",
       allow: allowVisitors,
       since: stockSince,
       query: {},
@@ -79,7 +79,8 @@ export const api = featureApi({
       handle: (call) => submit(call, { kind: "add-location", sells: true, ...call.body }),
     }),
     route("POST /transfers", {
-      summary: "Move free units from one location to another: those of all lines, or none.",
+      summary:
+        "Move units that are neither held nor sold to another location. If any line has too few units, nothing moves.",
       allow: allowOperators("stock"),
       since: stockSince,
       body: transferBody,

@@ -36,7 +36,10 @@ const productReply = namedSchema(
     { name: string, variants: describe("The number of variants.", integer) },
     {
       ...saleTermsReplyFields,
-      formerName: describe("Only in the reply and the change of a rename.", string),
+      formerName: describe(
+        "The product's previous name. Present only in the reply to a renaming, and in its entry in the change feed.",
+        string,
+      ),
     },
   ),
 );
@@ -47,7 +50,12 @@ const productPathParameter: PathParameter<string> = {
 };
 
 const productChangeFields = {
-  name: optional(describe("The product keeps its terms, its customers' counts and its sale.", newName)),
+  name: optional(
+    describe(
+      "A new name. The product keeps its limits and its sale, and earlier purchases still count towards the limits.",
+      newName,
+    ),
+  ),
   ...termRequestFields(editableProductTermNames),
 };
 
@@ -68,7 +76,7 @@ export const api = featureApi({
   routes: [
     route("GET /product-groups/:name", {
       summary:
-        "The terms that a product's variants share. To list the variants, filter the items by `product`.",
+        "Get the purchase limits and sale dates that a product's variants share. To list the variants, filter the items by `product`.",
       allow: allowVisitors,
       since: stockSince,
       parameter: productPathParameter,
@@ -87,7 +95,7 @@ export const api = featureApi({
     }),
     route("PATCH /product-groups/:name", {
       summary:
-        "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. `null` removes a term.",
+        "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. The value `null` removes a setting.",
       allow: allowOperators("stock"),
       since: stockSince,
       parameter: productPathParameter,

@@ -89,7 +89,7 @@ export const itemRefusals = {
   },
   "uses-nested": {
     status: 409,
-    meaning: "An item would both use others and be used.",
+    meaning: "A bundle cannot be a part of another bundle.",
     facts: { name: string },
     message: ({ name }) =>
       `${quote(name)} cannot both use other items and be used by one, because bundles cannot be nested. In uses, list the items that hold the stock directly.`,

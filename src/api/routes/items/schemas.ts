@@ -18,11 +18,11 @@ export const saleTermsReplyFields = termReplyFields(productTermNames);
 
 const physicalStockFields = {
   committed: describe(
-    "Sold units that are not shipped yet. Only for items that ship, and absent like `volume`.",
+    "Sold units that are not shipped yet. Absent if the item does not ship, or if sales figures are hidden from the caller.",
     integer,
   ),
   onHand: describe(
-    "Units on the shelf: available, held and committed ones. Absent like `committed`.",
+    "Units on the shelf: available, held and committed ones. Present whenever `committed` is.",
     integer,
   ),
 };
@@ -31,7 +31,10 @@ const stockReply = namedSchema(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    { sells: describe("Present only when false.", boolean), ...physicalStockFields },
+    {
+      sells: describe("False if the units at this location cannot be bought. Otherwise absent.", boolean),
+      ...physicalStockFields,
+    },
   ),
 );
 
@@ -57,7 +60,7 @@ export const itemReply = namedSchema(
         integer,
       ),
       unitsSold: describe(
-        "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`.",
+        "Units that customers have bought, also in bundles, less cancellations, returns and units sold to the market. Absent if sales figures are hidden from the caller.",
         integer,
       ),
       title: string,
@@ -69,12 +72,15 @@ export const itemReply = namedSchema(
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
-        "The terms that the product's variants share. The item's own fields show the stricter of both.",
+        "The limits and sale dates that the product's variants share. Where the item has its own too, the item's fields show the stricter value.",
         reply({}, saleTermsReplyFields),
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),
       ownQuantity: describe("The free units of the item's own stock, if it also has `uses`.", integer),
-      locations: describe("Absent if the item's only location has always been `default`.", array(stockReply)),
+      locations: describe(
+        "The stock at each location. Absent if the item's only location has always been `default`.",
+        array(stockReply),
+      ),
     },
   ),
 );

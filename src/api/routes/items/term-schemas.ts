@@ -19,12 +19,12 @@ const termMeanings: Readonly<Record<TermName, readonly [request: string, reply?:
   availableFrom: ["When the item goes on sale.", "When sales begin."],
   availableUntil: ["When its sales end; not before `availableFrom`.", "When sales end."],
   hidden: [
-    "`true`: it does not exist for buyers, nor for strangers unless the market is open.",
-    "Buyers cannot see it, nor can strangers unless the market is open.",
+    "`true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`.",
+    "Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`.",
   ],
   coversBundles: [
-    "`true`: its sale dates and limits also apply to the items that use it. Bundles that were bought earlier do not count.",
-    "Its sale dates and limits also apply to the items that use it.",
+    "`true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count.",
+    "Its sale dates and limits also apply to the bundles that contain it.",
   ],
   requiresShipping: [
     "`true`: units that are sold from now on count as `committed` until they are shipped.",

@@ -25,7 +25,7 @@ export const api = featureApi<LiveStreams>({
   routes: [
     route("GET /live", {
       summary:
-        "Watch how many units of an item, or of each variant of a product, can be bought: now, and then up to four times a second when that changes.",
+        "Watch how many units of an item, or of each variant of a product, can be bought. The reply is a stream of server-sent events: one at once, and up to four a second while the stock changes.",
       allow: allowVisitors,
       since: stockSince,
       query: {

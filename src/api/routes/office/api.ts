@@ -26,7 +26,7 @@ let cachedPage: Promise<Buffer> | undefined;
 export const api = featureApi({
   routes: [
     route("GET /office", {
-      summary: "The back office, for people. The page has no data of its own: they sign in with a key.",
+      summary: "Get the web page of the back office. It shows no data until you sign in with a key.",
       allow: allowEverybody,
       since: accessSince,
       reply: { "text/html": string },

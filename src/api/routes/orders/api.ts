@@ -37,7 +37,8 @@ import { dryRunQuery, submitOrDryRun } from "./refunds/dry-run.ts";
 import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
 
-const sellOrderDocsNote = "An order of type `sell` may need the token: `--guard-sells`.";
+const sellOrderDocsNote =
+  "In a market that runs with `--guard-sells`, an order of type `sell` also needs the scope `stock`.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
@@ -58,7 +59,7 @@ const orderListAccess = { ...allowOperators("read", "checkout"), buyers: true } 
 
 const listOrdersRoute = route("GET /orders", {
   summary:
-    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `Link`. The scope `fulfill` allows only the export with `shipping=true`.",
+    "List orders, newest first. A page may be short or empty although more orders follow, so read on until a reply has no `Link` header. The scope `checkout` allows only lists that are filtered by `customer` or `reference`. The scope `fulfill` allows only the export with `shipping=true`.",
   allow: { ...orderListAccess, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),
@@ -96,7 +97,7 @@ export const api = featureApi({
   start: startOrderBackgroundWork,
   routes: [
     route("POST /orders", {
-      summary: `Place an order: either all of its lines are executed or none. ${sellOrderDocsNote}`,
+      summary: `Place an order. If any of its lines cannot be filled, nothing is ordered. ${sellOrderDocsNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       isDirect: true,
       body: orderBody,
@@ -112,7 +113,7 @@ export const api = featureApi({
       },
     }),
     route("POST /orders/batch", {
-      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellOrderDocsNote}`,
+      summary: `Place many orders, each independently of the others. The reply lists their results in the sequence of the request. ${sellOrderDocsNote}`,
       allow: allowScopesOrOpenMarket("checkout"),
       unreadBody: replySchemasByMediaType(batchBody),
       reply: data(array(rawJsonSchema({ oneOf: [data(placedOrderReply), anyError] }))),
@@ -128,13 +129,12 @@ export const api = featureApi({
       orderExportProblem,
     ),
     route("GET /orders/:number", {
-      summary:
-        "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",
+      summary: "Get an order by its number.",
       allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The secret that came with the order. It can also be sent in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. In an `open` market with `BAZAAR_TOKEN`, a caller without a key needs it to see `customer` and `reference`. It can also be sent in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,
@@ -144,7 +144,8 @@ export const api = featureApi({
       handle: lookUpOrder,
     }),
     route("POST /orders/:number/cancel", {
-      summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
+      summary:
+        "Cancel an order, undo its effect on the stock, and record a refund of what is left of its payment. Units that were shipped must be returned first.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,

@@ -72,7 +72,8 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   },
   "invalid-adjustments": {
     status: 422,
-    meaning: "The adjustments do not fit the order. No payment was decided.",
+    meaning:
+      "The adjustments do not fit the order. The payment was neither accepted nor refused, so correct them and try again.",
     facts: { why: string },
     message: ({ why }) =>
       `${adjustmentErrorMessages[why]} Nothing was ordered: correct the adjustments, and send the request again.`,

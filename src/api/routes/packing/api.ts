@@ -62,7 +62,7 @@ const unpaidFields = {
     boolean,
   ),
   unpaidUnknown: describe(
-    "Instead of `unpaid`: it is not recorded as fully paid, and what is open is not known.",
+    "Replaces `unpaid` if the order is not recorded as fully paid, and the unpaid amount is unknown.",
     boolean,
   ),
 };
@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "What the unshipped units take from the shelves. The reply to a change shows where they are booked instead.",
+        "The pick list: which units to take from which location. In the reply to a change, it shows the locations where the order reserved them instead.",
         partsReply,
       ),
       fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
@@ -190,7 +190,10 @@ export const api = featureApi({
       allow: allowOperators("read", "fulfill"),
       since: integritySince,
       query: {
-        after: parameter("Only higher numbers. `Link` sets it.", queryInteger(0)),
+        after: parameter(
+          "Only orders with a higher number. The URL in the reply's `Link` header sets it for the next page.",
+          queryInteger(0),
+        ),
         limit,
         location: parameter("Only orders with `parts` at this location, and only those parts.", text),
       },
@@ -199,7 +202,8 @@ export const api = featureApi({
         lists.run(call.http, () => void listOrdersToShip(call).catch(failureResponder(call, readTimedOut))),
     }),
     route("GET /to-ship/:number", {
-      summary: "Look up an order that requires shipping, also after it was shipped.",
+      summary:
+        "Get what a packer needs to know of an order, without its amounts. This also works after the order was shipped.",
       allow: allowOperators("read", "checkout", "fulfill"),
       since: integritySince,
       parameter: orderPathParameter,
@@ -215,7 +219,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         dryRun: parameter(
-          "Only check the table against the orders, but not against the shelves.",
+          "Check the table against the orders, and record nothing. This does not check that each location has the units.",
           queryBoolean,
         ),
       },

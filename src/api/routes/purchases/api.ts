@@ -43,7 +43,8 @@ const obstacleMessages = {
 export const api = featureApi({
   routes: [
     route("GET /orders/:number/purchase", {
-      summary: "What the payment provider should hold for an order and all its exchanges, at one moment.",
+      summary:
+        "Get an order's purchase, which is the first order together with all its exchanges. The reply says who owes money, and how much the payment provider should hold after all refunds.",
       allow: allowOperators("read", "checkout"),
       parameter: orderPathParameter,
       query: {},
@@ -66,7 +67,7 @@ export const api = featureApi({
     }),
     route("GET /purchases", {
       summary:
-        "List the purchases whose money needs staff, newest first. A page may be short or empty although more follow.",
+        "List the purchases with a payment or refund that staff must look at, newest first. A purchase is an order together with its exchanges. A page may be short or empty although more follow.",
       allow: allowOperators("read"),
       query: purchaseFilters,
       reply: page(purchaseReply),
@@ -74,7 +75,8 @@ export const api = featureApi({
     }),
     route("POST /orders/:number/payment", {
       ...orderRouteOptions,
-      summary: "Say or correct how an order was paid. Orders that inherited its reference get the new one.",
+      summary:
+        "Record or correct how an order was paid. If an exchange copied this order's `reference` to a new order, that order gets the new reference too.",
       body: paymentBody,
       changes: { commands: ["set-payment"], counter: orderChangeCounter },
       handle: (call) =>
@@ -90,7 +92,8 @@ export const api = featureApi({
     }),
     route("POST /orders/:number/purchase/settle", {
       ...orderRouteOptions,
-      summary: "Record that staff have settled a purchase by hand. No program pays its refunds afterwards.",
+      summary:
+        "Record that staff have paid or collected all that was owed for an order and its exchanges. Your payout program then never pays a refund for them again.",
       body: settlementBody,
       changes: { commands: ["settle-by-hand"], counter: orderChangeCounter },
       handle: (call) =>
@@ -112,7 +115,7 @@ export const api = featureApi({
     route("POST /orders/:number/purchase/outcome", {
       ...orderRouteOptions,
       summary:
-        "Record a payout program's latest outcome for a purchase. Read its `version` before you read the provider.",
+        "Record what your payout program found when it compared a purchase with the payment provider's records. Send the `version` that the purchase had before the program asked the provider.",
       body: outcomeBody,
       changes: { commands: ["record-payout"], counter: orderChangeCounter },
       handle: (call) =>
@@ -156,7 +159,10 @@ export const api = featureApi({
           { number: integer, paid: paidField },
           {
             reference: string,
-            amountMinor: describe("All that was paid for it, if this change stated the amount.", integer),
+            amountMinor: describe(
+              "The total that was paid for the order, if this change stated it.",
+              integer,
+            ),
           },
         ),
       ),

@@ -22,9 +22,12 @@ const pageTimeLimitMs = 1_000;
 export const purchaseFilters = {
   customer: orderConditions.customer,
   order: parameter("Only the purchase of this order.", queryInteger(0, 10 ** 15 - 1)),
-  unconfirmed: parameter("If true, also those with refunds that no outcome confirms yet.", queryBoolean),
+  unconfirmed: parameter(
+    "If true, also list purchases with refunds that no payout program has reported as paid.",
+    queryBoolean,
+  ),
   unpaid: parameter(
-    "If true, also those with an order that is or may be unpaid. They may have no `need`.",
+    "If true, also list purchases with an order that is or may be unpaid. These may lack the field `need`.",
     queryBoolean,
   ),
   before: orderConditions.before,

@@ -27,9 +27,10 @@ export const needReasons = [
   "unconfirmed",
 ] as const;
 
-const outcomeMeaning = "What the comparison with the provider found. All but `settled` need staff.";
+const outcomeMeaning =
+  "What the comparison with the provider found. Staff must look at every outcome other than `settled`.";
 const reasonMeaning = "Why the outcome is `unknown` or `refused`.";
-const amountMeaning = "What is owed, lacking or in doubt.";
+const amountMeaning = "The amount that is owed, missing or in doubt.";
 const failedMinorMeaning = "The sum of all failed transfers that the program has seen.";
 const transferKeyMeaning =
   "The idempotency key of a transfer that may still be under way. The next transfer must be tried under this key first.";
@@ -41,7 +42,7 @@ const outcomeFacts = {
 };
 
 export const paidField = describe(
-  "`unstated` if it has no reference, or only an inherited one.",
+  "How the order was paid. It is `unstated` if the order has no reference, or only one that an exchange copied from an earlier order.",
   stringEnum(...paymentWays, "unstated"),
 );
 
@@ -49,7 +50,7 @@ const payment = reply(
   {
     order: integer,
     amountMinor: describe(
-      "The stated amount of its payment. Otherwise its total, or an exchange's difference, which may be negative.",
+      "The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative.",
       integer,
     ),
     paid: paidField,
@@ -58,7 +59,7 @@ const payment = reply(
     reference: string,
     unpaidMinor: describe("What the buyer has yet to pay for it, if anything.", integer),
     unpaidUnknown: describe(
-      "True if it is not recorded as fully paid, and what is open is not known.",
+      "True if the order is not recorded as fully paid, and the unpaid amount is unknown.",
       boolean,
     ),
   },
@@ -69,29 +70,29 @@ export const purchaseReply = namedSchema(
   reply(
     {
       orders: describe("The first order and those of its exchanges, oldest first.", array(integer)),
-      references: describe("Their distinct references, oldest first.", array(string)),
+      references: describe("The distinct payment references of these orders, oldest first.", array(string)),
       unreferencedOrders: describe(
-        "Those that cost money but have no reference, as after an erasure, unless they are unpaid or were paid elsewhere.",
+        "The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out.",
         array(integer),
       ),
       missingOrders: describe(
-        `Orders that a restore dropped, or beyond the limit of ${purchaseOrdersMax}.`,
+        `Orders that are left out, because a restore dropped them or the purchase has more than ${purchaseOrdersMax}.`,
         array(integer),
       ),
     },
     {
       balance: balanceReply,
       providerBalanceMinor: describe(
-        "The totals less the refunds, without what was paid elsewhere. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
+        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
         integer,
       ),
       version: describe(
-        "The position of its last change of money, or of its last outcome. If it is absent, the market cannot record outcomes yet.",
+        "Changes whenever the purchase's money or its payout's outcome changes. It is the log position of that change. If it is absent, the market cannot record outcomes yet.",
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "The ids that `references` had before any correction that may have followed or overtaken a transfer, oldest first, without payments that other purchases name. Lists of purchases omit it.",
+        "Payment ids from before a correction, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field.",
         array(string),
       ),
       sharedWith: describe(
@@ -99,7 +100,7 @@ export const purchaseReply = namedSchema(
         array(integer),
       ),
       payableMinor: describe(
-        "All refunds and negative differences that are not marked as paid elsewhere, whether paid yet or not, less what payments with a stated amount have set off.",
+        "The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. It excludes refunds that were offset against the unpaid rest of a partial payment.",
         integer,
       ),
       confirmedMinor: describe(
@@ -138,7 +139,7 @@ export const paymentBody = annotate(
   convert(
     object("a payment", {
       paid: describe(
-        "How the order, or an exchange's difference in either direction, was paid.",
+        "How the order was paid. For an order from an exchange: how the price difference was paid or refunded.",
         oneOfWords(...paymentWays),
       ),
       reference: optional(
@@ -149,7 +150,7 @@ export const paymentBody = annotate(
       ),
       amountMinor: optional(
         describe(
-          "With `elsewhere` or a `reference`: all that was paid for this order, at most its charge. It replaces an earlier amount. By default that amount stays, or else the whole charge was paid.",
+          "With `elsewhere` or a `reference`: the total paid for this order so far, at most what it costs. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid.",
           integerIn(0),
         ),
       ),

@@ -75,7 +75,7 @@ export const api = featureApi({
   routes: [
     route("GET /reports/sales", {
       summary:
-        "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since. Payments and refunds count at their own time.",
+        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. A return or cancellation lowers the revenue of the day on which its order was placed. Payments and refunds count on the day on which they happened.",
       allow: allowOperators("read"),
       query: reportQuery,
       reply: data(namedSchema("SalesReport", salesReportSchema)),

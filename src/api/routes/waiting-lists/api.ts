@@ -57,9 +57,14 @@ const entryFields = object("an entry", {
   name: optional(text),
   sku: optional(sku),
   quantity: optional(
-    describe("By default 1. An offer has all of them.", integerIn(1, waitingListLimits.quantity)),
+    describe(
+      "How many units the customer wants; by default 1. They are offered only all together.",
+      integerIn(1, waitingListLimits.quantity),
+    ),
   ),
-  customer: optionalOrNull(describe("Required without a buyer's token.", text)),
+  customer: optionalOrNull(
+    describe("The customer who waits. Required unless the request has a buyer's token.", text),
+  ),
   reference: optionalOrNull(describe("The offer gets this reference.", text)),
   expiresIn: optional(describe("The offer's duration in seconds. Requires an API key.", expiresInField)),
 });
@@ -78,7 +83,10 @@ const newEntryBody = annotate(
   },
 );
 
-const entryIdField = describe("Also the id of its offer, and a secret like that of every hold.", secret);
+const entryIdField = describe(
+  "The entry's id. When units are offered to the customer, their hold gets the same id.",
+  secret,
+);
 
 const entryReply = namedSchema(
   "WaitingListEntry",
@@ -109,7 +117,7 @@ const waitingListAccess = { ...allowScopesOrOpenMarket("checkout"), buyers: true
 const routes: readonly Route<HoldLimits>[] = [
   route("POST /waiting-list", {
     summary:
-      "Wait for a sold-out item. When units come back, the first in line gets them as a hold, and the feed shows `hold-offered`.",
+      "Put a customer on the waiting list of a sold-out item. When units come back, the first customer gets an offer, which is a hold of those units. The change feed then shows `hold-offered`.",
     allow: waitingListAccess,
     since: salesSince,
     body: newEntryBody,
@@ -161,14 +169,17 @@ const routes: readonly Route<HoldLimits>[] = [
     },
   }),
   route("GET /waiting-list", {
-    summary: "List who waits, oldest first. A buyer gets their own entries.",
+    summary: "List the entries of the waiting lists, oldest first.",
     allow: { ...allowOperators("read", "checkout"), buyers: true },
     since: salesSince,
     query: {
       name: parameter("Only the entries for this item.", text),
       customer: parameter("Only the entries of this customer.", text),
       limit,
-      after: parameter("The cursor, which `Link` sets.", queryInteger(0)),
+      after: parameter(
+        "Where the page begins. The URL in the reply's `Link` header sets it for the next page.",
+        queryInteger(0),
+      ),
     },
     reply: page(entryReply),
     handle({ context, http, query }) {
@@ -202,7 +213,8 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   ...operatorRoutes,
   route("GET /waiting-list/:id", {
-    summary: "An entry with its place, or the offer that it has become.",
+    summary:
+      "Get a customer's place on a waiting list. Once units are offered to the customer, the reply has their hold instead.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
     since: salesSince,
     parameter: holdIdPathParameter,

@@ -28,7 +28,7 @@ const entryRemovalBody = annotate(
 export const operatorRoutes = [
   route("POST /waiting-list/remove", {
     summary:
-      "Remove the entries that match all given conditions, up to 1,000 at once. If some remain, send the request again, with a new key.",
+      "Remove the entries that match all given conditions, up to 1,000 at once. While `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
     since: integritySince,
     body: entryRemovalBody,
@@ -37,7 +37,7 @@ export const operatorRoutes = [
     handle: (call) => submit(call, { kind: "remove-entries", ...call.body }),
   }),
   route("GET /waiting-list/offers", {
-    summary: "Whether offers are paused.",
+    summary: "Find out whether offers to the customers on waiting lists are paused.",
     allow: allowOperators("read", "checkout", "stock"),
     since: integritySince,
     query: {},
@@ -49,7 +49,7 @@ export const operatorRoutes = [
   }),
   route("PATCH /waiting-list/offers", {
     summary:
-      "Pause or resume all offers. During a pause, nobody else can buy the units that customers wait for.",
+      "Pause or resume offers to the customers on all waiting lists. During a pause, nobody else can buy the units that customers wait for.",
     allow: allowOperators("stock"),
     since: integritySince,
     body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),

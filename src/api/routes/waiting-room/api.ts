@@ -215,7 +215,7 @@ const saleStateRoute = (action: string, state: PublicSale["state"], summary: str
 const routes: readonly Route<WaitingRooms>[] = [
   route("POST /sales", {
     summary:
-      "Put a waiting room before items. From now until the sale ends, whatever takes their units needs an admitted `ticket`, or the scope admin.",
+      "Create a sale, in which buyers queue for some items. From now until the sale ends, an order or hold of these items needs the `ticket` of an admitted buyer, or a key with the scope `admin`.",
     allow: allowOperators("stock"),
     since: salesSince,
     body: newSaleBody,
@@ -231,7 +231,13 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary: "List the sales, oldest first.",
     allow: allowOperators("read", "stock", "checkout"),
     since: salesSince,
-    query: { limit, after: parameter("The cursor, which `Link` sets.", queryInteger(0)) },
+    query: {
+      limit,
+      after: parameter(
+        "Where the page begins. The URL in the reply's `Link` header sets it for the next page.",
+        queryInteger(0),
+      ),
+    },
     reply: page(saleReply),
     handle(call, { saleReads: reads }: WaitingRooms) {
       const { limit: size = requestLimits.pageDefault, after = 0 } = call.query;
@@ -250,7 +256,8 @@ const routes: readonly Route<WaitingRooms>[] = [
     },
   }),
   route("GET /sales/:name", {
-    summary: "A sale with its stock and the length of its queue. Of several with this name, the newest.",
+    summary:
+      "Get a sale, with its stock and the length of its queue. If several sales have had this name, you get the newest.",
     allow: allowVisitors,
     since: salesSince,
     parameter: salePathParameter,
@@ -269,7 +276,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("POST /sales/:name/queue", {
     summary:
-      "Join a sale's queue, or with `ticket` ask how far it is. Nothing is stored, so the call needs no Idempotency-Key.",
+      "Join a sale's queue. Call again with the reply's `ticket` to learn whether the buyer is admitted. Nothing is stored, so the call needs no Idempotency-Key.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     since: salesSince,
     isDirect: true,
@@ -292,7 +299,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("POST /sales/:name/admissions", {
     summary:
-      "Admit a customer past the queue, also before the opening. The sale must have been created with `presale`.",
+      "Admit a customer to a sale without queueing, even before the sale opens. The sale must have been created with `presale`.",
     allow: allowOperators("checkout"),
     since: integritySince,
     parameter: salePathParameter,
@@ -311,9 +318,9 @@ const routes: readonly Route<WaitingRooms>[] = [
   saleStateRoute(
     "pause",
     "paused",
-    "Admit nobody more. Those who are admitted can go on, and nobody loses their place.",
+    "Stop admitting buyers to a sale. Buyers who are already admitted can still order, and the others keep their places.",
   ),
-  saleStateRoute("resume", "running", "Go on admitting after a pause."),
+  saleStateRoute("resume", "running", "Admit buyers to a paused sale again."),
   saleStateRoute(
     "end",
     "ended",

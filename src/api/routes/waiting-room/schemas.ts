@@ -35,7 +35,7 @@ export const salePathParameter: PathParameter<string> = {
 
 const admissionPacingField = optional(
   describe(
-    "`scarcest` keeps `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
+    "How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
     oneOfWords(...admissionPacingModes),
   ),
 );
@@ -49,11 +49,16 @@ const saleFields = object("a sale", {
       list("products", text, saleLimits.products),
     ),
   ),
-  opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
-  presale: optional(describe("Whether the shop's server may issue admissions.", flag)),
+  opensAt: optional(
+    describe(
+      "When the sale opens; by default now. Buyers who join the queue earlier get random places.",
+      time,
+    ),
+  ),
+  presale: optional(describe("Whether your server may admit chosen customers without queueing.", flag)),
   unitsPerBuyer: optional(
     describe(
-      "How many units one admission can take. A buyer is admitted only when so many are free for them.",
+      "How many units an admitted buyer may order or hold. A buyer is admitted only when that many are available for them.",
       integerIn(1, saleLimits.unitsPerBuyerMax),
     ),
   ),
@@ -88,7 +93,7 @@ export const newSaleBody = annotate(
 export const saleChangeBody = annotate(
   convert(
     object("a change of a sale", {
-      opensAt: optional(describe("A past time means now.", time)),
+      opensAt: optional(describe("When the sale opens. A time in the past opens it now.", time)),
       pacing: admissionPacingField,
     }),
     (body) => {
@@ -123,7 +128,12 @@ export const admissionReply = namedSchema(
 export const queuePollBody = annotate(
   object("a visit to a queue", {
     ...ticketField,
-    customer: optionalOrNull(describe("Needed unless a buyer calls, or brings a ticket.", text)),
+    customer: optionalOrNull(
+      describe(
+        "The customer who queues. Required unless the request has a buyer's token or a `ticket`.",
+        text,
+      ),
+    ),
   }),
   { title: "QueueVisit", examples: [{ customer: "c-1093" }] },
 );
@@ -147,18 +157,24 @@ export const saleReply = namedSchema(
         "How many buyers were let in. Absent only if sales figures are hidden from the caller.",
         integer,
       ),
-      buyers: describe("How many of them have ordered or made a hold. Absent like `admitted`.", integer),
+      buyers: describe(
+        "How many admitted buyers have ordered or made a hold. Absent if sales figures are hidden from the caller.",
+        integer,
+      ),
       seed: describe("The seed of the queue's lottery, revealed two seconds after the opening.", string),
       ...saleStockFields,
-      unitsPerBuyer: describe("How many units one admission can take, if that is limited.", integer),
+      unitsPerBuyer: describe(
+        "How many units an admitted buyer may order or hold, if that is limited.",
+        integer,
+      ),
       pacing: describe(
-        "Absent until one is chosen; `total` applies meanwhile.",
+        "How the stock limits the number of admitted buyers. Absent: `total`.",
         stringEnum(...admissionPacingModes),
       ),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
-        "Seconds for which nobody is admitted, because a crowd is still pausing after the opening or a restore.",
+        "Seconds until admissions begin. After the opening or a restore, a sale with a long queue waits until all buyers have had time to poll again.",
         integer,
       ),
     },
@@ -169,7 +185,7 @@ export const queuePlaceReply = namedSchema(
   "Place",
   reply(
     {
-      ticket: describe("Send it with the next call, and with the order or hold.", string),
+      ticket: describe("The buyer's ticket. Send it with the next call, and with the order or hold.", string),
       status: describe(
         "`missed`: the buyer missed their turn, and is now last.",
         stringEnum("waiting", "admitted", "missed", "sold-out"),

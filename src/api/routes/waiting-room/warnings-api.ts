@@ -60,7 +60,10 @@ const warningReply = namedSchema(
   "SaleWarning",
   reply({
     kind: stringEnum(...Object.keys(warningTexts)),
-    name: describe("The sale, or for `bypassed-terms` the used item.", string),
+    name: describe(
+      "The sale's name. For `bypassed-terms`, the name of the item whose limits a bundle bypasses.",
+      string,
+    ),
     title: string,
     meaning: string,
     advice: string,
@@ -70,12 +73,12 @@ const warningReply = namedSchema(
 export const api = featureApi({
   routes: [
     route("GET /sale-warnings", {
-      summary: `What may go wrong in the running sales, and up to ${bundleWarningsMax} items whose terms bundles bypass.`,
+      summary: `List warnings about the settings of the running sales. The list also names up to ${bundleWarningsMax} items whose purchase limits or sale dates a buyer can bypass by buying a bundle.`,
       allow: allowOperators("read", "stock"),
       since: correctionsSince,
       query: {
         item: parameter(
-          "An item's id: only the terms that it bypasses, or its own bypassed terms.",
+          "An item's id. Lists only the bypassed limits and sale dates that concern this item, as a bundle or as a part of one.",
           queryInteger(1),
         ),
       },

@@ -184,7 +184,7 @@ export const api = featureApi({
     }),
   routes: [
     route("GET /webhooks", {
-      summary: "All webhooks, and how far each of them is.",
+      summary: "List the webhooks, with the progress and failures of their deliveries.",
       allow: allowOperators(),
       since: 4,
       query: {},
@@ -199,7 +199,7 @@ export const api = featureApi({
     }),
     route("POST /webhooks", {
       summary:
-        "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
+        "Add a webhook: a URL to which Bazaar sends future changes by POST. Deliveries are signed according to the Standard Webhooks specification. Only this reply contains the signing secret.",
       allow: allowOperators(),
       body: newWebhookBody,
       reply: data(reply({ ...webhookFields, secret: string }, optionFields)),
@@ -223,7 +223,7 @@ export const api = featureApi({
     }),
     route("DELETE /webhooks/:id", {
       ...webhookChangeOptions("remove-webhook"),
-      summary: "Remove a webhook, and count the changes that it has not received.",
+      summary: "Remove a webhook. The reply says how many changes were not delivered to it.",
       handle(call) {
         const readFields = async (done: Decision): Promise<object> =>
           "webhook" in done ? await countDropped(call.context, done.webhook, done.position) : {};
@@ -235,18 +235,23 @@ export const api = featureApi({
       summary: "Try to deliver again now, beginning with the first change that the receiver lacks.",
       handle: (call) => submit(call, { kind: "resume-webhook", webhook: call.parameter }),
     }),
-    failingChangeRoute("retry", "Send a failing change again now."),
+    failingChangeRoute("retry", "Repeat the failed delivery of one change now."),
     failingChangeRoute(
       "skip",
-      "Give a failing change up, so that those behind it are sent. The feed keeps it.",
+      "Stop trying to deliver one change, so that the changes that wait for it are sent. You can still read it with `GET /changes`.",
     ),
     route("POST /webhooks/:id/rotate", {
       summary:
-        "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",
+        "Give a webhook a new secret, which only this reply contains. For `overlapSeconds`, deliveries are signed with the previous secret too.",
       allow: allowOperators(),
       parameter: webhookIdParameter,
       body: object("a rotation", {
-        overlapSeconds: optional(describe("Default: a day.", integerIn(0, secretOverlapSeconds.max))),
+        overlapSeconds: optional(
+          describe(
+            "For how long deliveries are also signed with the previous secret. Default: a day.",
+            integerIn(0, secretOverlapSeconds.max),
+          ),
+        ),
       }),
       reply: data(
         reply({ ...webhookFields, secret: string, overlapEndsAt }, { ...optionFields, ...failureFields }),

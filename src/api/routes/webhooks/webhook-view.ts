@@ -47,7 +47,7 @@ export const optionMeanings = {
   types: "Only these events are sent, and `customer.erased`. Default: all.",
   excludeTypes: "These events are never sent.",
   concurrency:
-    "The requests that may be in flight. Only a hold and its order then stay in sequence, and so do all changes that belong to neither. Default: one by one, in the order of the feed.",
+    "How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. So do the changes that belong to no hold or order. By default, all changes are sent one by one.",
 } as const;
 
 export const optionFields = {
@@ -63,7 +63,7 @@ export const webhookFields = {
     stringEnum("active", "failing", "failed"),
   ),
   delivered: describe(
-    "The receiver has every change up to this position that it wants, unless it was skipped.",
+    "The log position up to which all changes of the webhook's types were delivered or skipped.",
     integer,
   ),
   addedAt: timestamp,
@@ -81,7 +81,7 @@ export const failureFields = {
   failingSince: timestamp,
   failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
   pending: describe(
-    "With `failing`: these changes, those behind them, and others that later changes have passed. At 1,000, the webhook waits.",
+    "Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. At 1,000, the webhook waits.",
     integer,
   ),
 };
@@ -95,7 +95,7 @@ export const overlapEndsAt = describe(
 );
 const removalFields = {
   dropped: describe("After a removal: the number of undelivered changes. The feed keeps them.", integer),
-  countIncomplete: describe("More than `dropped` may be undelivered.", boolean),
+  countIncomplete: describe("True if more changes than `dropped` may be undelivered.", boolean),
 };
 export const webhookReply = namedSchema(
   "Webhook",

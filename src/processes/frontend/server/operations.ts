@@ -154,7 +154,7 @@ const healthSchema = data(reply({ status: string }));
 
 export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   route("GET /leader", {
-    summary: "The order replica that is the leader.",
+    summary: "Find out which of the processes that store orders is currently their leader.",
     allow: allowScopesOrOpenMarket("read"),
     reply: data(reply({ leader: string, id: integer, port: integer, term: integer })),
     errors: ["unavailable"],
@@ -170,7 +170,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /cluster", {
-    summary: "All processes and their states.",
+    summary: "List the market's processes and their states.",
     allow: allowScopesOrOpenMarket("read"),
     reply: data(clusterSchema),
     errors: ["unavailable"],
@@ -182,14 +182,14 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /livez", {
-    summary: "Whether the process runs.",
+    summary: "Check that this front-end is running.",
     allow: allowEverybody,
     reply: healthSchema,
     handle: ({ http }) => respondData(http, `{"status":"live"}`),
   }),
   route("GET /readyz", {
     summary:
-      "Whether this front-end can take orders now: it has a session, it knows a leader that can commit, and its host is not draining.",
+      "Check that this front-end can take orders now. It must have a session with the order replicas and know a leader that can commit, and its host must not be draining before a stop.",
     allow: allowEverybody,
     reply: healthSchema,
     errors: ["unavailable"],
@@ -198,7 +198,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   }),
   route("GET /readyz/rollout", {
     summary:
-      "Whether a rollout may replace the next host: this host is ready, and one of its order replicas has the market's orders.",
+      "Check that a rolling upgrade may go on to the next host. This host must be ready, and one of its order replicas must have the market's orders.",
     allow: allowEverybody,
     reply: healthSchema,
     errors: ["unavailable"],
@@ -213,7 +213,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /metrics", {
-    summary: "The metrics of all processes, in the Prometheus text format.",
+    summary: "Get the metrics of all processes, in the Prometheus text format.",
     allow: allowScopesOrOpenMarket("read"),
     reply: { "text/plain": string },
     errors: ["unavailable"],
@@ -225,7 +225,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /openapi.json", {
-    summary: "The API's description in OpenAPI 3.1, for programs.",
+    summary: "Get the API's description in OpenAPI 3.1, for programs.",
     allow: allowVisitors,
     reply: rawJsonSchema({ type: "object" }),
     errors: ["not-found"],
@@ -237,7 +237,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /openapi.html", {
-    summary: "The API's description as a web page, from which requests can be sent.",
+    summary: "Get the API's description as a web page, from which requests can be sent.",
     allow: allowVisitors,
     reply: { "text/html": string },
     errors: ["not-found"],

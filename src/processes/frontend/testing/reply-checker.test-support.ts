@@ -1,6 +1,7 @@
 /**
  * Checks replies against the published OpenAPI document. Handlers write their JSON as text, so nothing else ties a reply
- * to its route's schema. The check is stricter than the document: it also rejects undeclared fields.
+ * to its route's schema. The check is stricter than the document: it also rejects undeclared fields, and an error
+ * whose reason the route does not list.
  */
 import assert from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
@@ -9,10 +10,14 @@ import { featureApis } from "../../../api/routes/index.ts";
 import { present } from "../../../lib/assert.ts";
 import { operationalRoutes } from "../server/operations.ts";
 
+interface DescribedResponse {
+  /** For an error status, the possible reasons. */
+  readonly description?: string;
+  readonly content?: Readonly<Record<string, { readonly schema?: object }>>;
+}
+
 interface DescribedOperation {
-  readonly responses: Readonly<
-    Record<number, { readonly content?: Readonly<Record<string, { readonly schema?: object }>> }>
-  >;
+  readonly responses: Readonly<Record<number, DescribedResponse>>;
 }
 
 interface Operation extends DescribedOperation {
@@ -35,9 +40,7 @@ function prepareSchema(key: string, value: unknown): unknown {
 }
 
 /** No route lists the status 500, which any of them sends after a programming error. */
-const internalErrorResponse = {
-  content: { "application/json": { schema: { $ref: "api#/components/schemas/Error" } } },
-};
+const internalErrorResponse = { content: { "application/json": {} } };
 
 export class ReplyChecker {
   // Most schemas check only a few replies, so these options favour fast compilation.
@@ -62,6 +65,11 @@ export class ReplyChecker {
     // `GET /cluster` also passes on the supervisor's diagnostics. Declaring them would bind later versions to them.
     components.schemas.Cluster = JSON.parse(document).components.schemas.Cluster;
     this.#ajv.addSchema({ components }, "api");
+    // Each reason gets a schema under its own name, because the union of all errors is slow to compile.
+    for (const error of components.schemas.ErrorDetails.allOf[0].anyOf) {
+      const [reason] = components.schemas[error.$ref.replace(/.*\//, "")].properties.reason.enum;
+      this.#ajv.addSchema({ ...components.schemas.ErrorReply, properties: { error } }, reason);
+    }
     this.#operations = Object.entries<Record<string, DescribedOperation>>(paths)
       // A fixed path takes precedence over one with a parameter.
       .sort(([a], [b]) => Number(a.includes("{")) - Number(b.includes("{")))
@@ -74,11 +82,11 @@ export class ReplyChecker {
       );
   }
 
-  /** Throws unless the reply's status, media type and JSON are as described. Ignores requests that match no route. */
-  check(method: string, path: string, { status, headers, body }: ReceivedReply): void {
+  /** Throws unless the reply's status, media type and JSON are as described. Returns the route, if any matches. */
+  check(method: string, path: string, { status, headers, body }: ReceivedReply): string | undefined {
     const request = `${method} ${path}`;
     const operation = this.#operations.find(({ pattern }) => pattern.test(request));
-    if (operation === undefined) return;
+    if (operation === undefined) return undefined;
     const fail = (problem: string): never =>
       assert.fail(
         `${operation.name} answered ${status} against its OpenAPI description: ${problem}\n${body.slice(0, 1_000)}`,
@@ -86,7 +94,11 @@ export class ReplyChecker {
     const [type = ""] = (headers.get("content-type") ?? "").split(";");
     const response = operation.responses[status] ?? fail("the status is not declared");
     const { schema } = response.content?.[type] ?? fail(`${type} is not declared`);
-    if (type === "application/json" && !this.#ajv.validate(present(schema, "a schema"), JSON.parse(body))) {
+    const json = type === "application/json" ? JSON.parse(body) : undefined;
+    const reason = status >= 400 ? String(json.error?.reason) : undefined;
+    if (reason && response.description?.split(", ").includes(reason) === false)
+      fail(`the reason ${reason} is not declared`);
+    if (json !== undefined && !this.#ajv.validate(reason ?? present(schema, "a schema"), json)) {
       const errors = this.#ajv.errors?.map(
         ({ instancePath, message, params }) =>
           `${instancePath} ${message} ${params.additionalProperty ?? ""}`,
@@ -94,6 +106,7 @@ export class ReplyChecker {
       fail([...new Set(errors)].join("; "));
     }
     if (status < 300) this.#succeeded.add(operation.name);
+    return operation.name;
   }
 
   /** The operations of which no successful reply has been checked. */

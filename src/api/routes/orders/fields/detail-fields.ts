@@ -32,7 +32,7 @@ const adjustmentSchema = convert(
   object("an adjustment", {
     kind: oneOfWords(...adjustmentKinds),
     amountMinor: describe(
-      "Negative for a discount, and for nothing else.",
+      "The amount. Only a discount is negative.",
       integerIn(-priceMinorMax, priceMinorMax),
     ),
     label: optionalOrNull(text),

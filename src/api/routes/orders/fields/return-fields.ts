@@ -60,7 +60,7 @@ export const returnFields = {
   ),
   refundMinor: optional(
     describe(
-      "By default the returned units' price, with their share of discounts and tax, less their share of earlier refunds.",
+      "The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds.",
       integerIn(0),
     ),
   ),

@@ -52,7 +52,7 @@ export const soldSkuField = {
 };
 
 const usedItemsSchema = describe(
-  "What each unit took of other items.",
+  "For a bundle: the units of other items that each of its units contained.",
   array(reply({ id: integer, name: string, units: integer }, { ...soldSkuField, from: sourceLocations })),
 );
 
@@ -79,13 +79,16 @@ const orderLineSchema = namedSchema(
  */
 export const purchaseRequiredFields = {
   lines: array(orderLineSchema),
-  total: describe("In the currency's main unit.", decimal),
-  totalMinor: describe("In the currency's smallest unit, such as cents.", integer),
+  total: describe("The goods' total in the currency's main unit, such as euros.", decimal),
+  totalMinor: describe("The goods' total in the currency's smallest unit, such as cents.", integer),
   currency: string,
   at: timestamp,
 };
 export const purchaseOptionalFields = {
-  name: describe("`name`, `quantity` and `price` are absent if there are several lines.", string),
+  name: describe(
+    "The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`.",
+    string,
+  ),
   quantity: integer,
   price: decimal,
   reference: string,
@@ -126,7 +129,7 @@ const refundBreakdownSchema = describe(
     "RefundBreakdown",
     reply({
       goodsMinor: integer,
-      discountMinor: describe("Negative, or 0.", integer),
+      discountMinor: describe("The refund's share of the discounts, which is negative or 0.", integer),
       shippingMinor: integer,
       feeMinor: integer,
       taxes: array(reply({ included: boolean, amountMinor: integer }, { label: string })),
@@ -135,7 +138,10 @@ const refundBreakdownSchema = describe(
 );
 
 const refundCommonFields = {
-  refundId: describe("An order's returns, refunds and cancellation share one sequence, from 1.", integer),
+  refundId: describe(
+    "The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1.",
+    integer,
+  ),
   breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund was reversed or corrected.", timestamp),
   owedMinor: describe("What is still owed for this reversed refund.", integer),
@@ -165,7 +171,7 @@ const refundOptionalFields = {
   line: integer,
   corrects: describe("The `refundId` of the refund that this one replaces.", integer),
   freedBy: describe(
-    "The `refundId` of the correction that freed this amount for units that had come back since.",
+    "Present if a correction added this refund, because the wrong refund had made a later return or cancellation refund too little. It is the correction's `refundId`.",
     integer,
   ),
 };
@@ -178,7 +184,7 @@ const orderReturnSchema = namedSchema(
       ...returnDestinationFields,
       ...refundCommonFields,
       overpaidMinor: describe(
-        "How much of the units' price this return refunded beyond what was left of it. Absent: 0.",
+        "How much this return refunded too much, because earlier refunds had already paid back part of the units' price. Absent: 0.",
         integer,
       ),
     },
@@ -188,7 +194,7 @@ const orderReturnSchema = namedSchema(
 export const metadataReply = rawJsonSchema({ type: "object", additionalProperties: string });
 
 export const pickedParts = describe(
-  "The shelves that the parcel's units left, if these are several and not where the units were booked.",
+  "The locations from which the parcel's units were taken. Present if there are several, and the order had reserved the units elsewhere.",
   array(
     namedSchema("PickedPart", reply({ line: integer, id: integer, quantity: integer, location: string })),
   ),
@@ -204,7 +210,7 @@ export const balanceReply = namedSchema(
     {
       amountMinor: describe("What the buyer or the shop owes. It is positive.", integer),
       providerRefundsMinor: describe(
-        "What the provider should have refunded in all, while no payout program has confirmed it. A debt beside it holds once the provider has refunded exactly this.",
+        "The total that the payment provider should have refunded. Present until a payout program confirms it. `owedBy` and `amountMinor` assume that exactly this total was refunded.",
         integer,
       ),
     },
@@ -244,11 +250,17 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what is left to refund for its units that are not returned, with what reversed refunds withheld from its returns. Absent if no refund has changed it, or if the order is cancelled.",
+    "For each line, what a return of all its remaining units would refund. If a refund lowered an earlier return and was then reversed, this includes the difference. Absent if no refund has changed these amounts, or if the order is cancelled.",
     array(integer),
   ),
-  owedMinor: describe("What reversed refunds have left unpaid of returns or the cancellation.", integer),
-  olderRefundSteps: describe("How many of the first refunds and reversals follow rules before 11.", integer),
+  owedMinor: describe(
+    "What the shop still owes for returns or the cancellation, because refunds were reversed.",
+    integer,
+  ),
+  olderRefundSteps: describe(
+    "How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules.",
+    integer,
+  ),
   refunds: describe(
     "Refunds without goods.",
     array(
@@ -263,7 +275,7 @@ export const orderOptionalFields = {
   payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
   holdReference: describe("The reference of its hold, if the order has another.", string),
   paid: describe("How it was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
-  paidMinor: describe("All that was paid for it, if a request has stated the amount.", integer),
+  paidMinor: describe("The total that was paid for the order, if a request has stated it.", integer),
   originalReference: describe("The reference with which it was placed, if that was corrected.", string),
   exchange: reply(
     {
@@ -282,7 +294,7 @@ export const orderOptionalFields = {
     },
   ),
   fulfillment: describe(
-    "Absent if nothing ships, or if the order is cancelled.",
+    "How much of the order has been shipped. Absent if nothing requires shipping, or if the order is cancelled.",
     stringEnum(...fulfillmentStates),
   ),
   fulfillments: array(
@@ -305,7 +317,7 @@ export const orderEventSchemas = {
         ...refundInFeedFields,
         paidElsewhere: refundCommonFields.paidElsewhere,
         reference: describe(
-          "Present exactly if the refund was paid elsewhere. It can be `(paid elsewhere)` or `(erased)`.",
+          "Present if, and only if, the refund was paid outside the payment provider. It can be `(paid elsewhere)` or `(erased)`.",
           string,
         ),
         providerReference: describe("The reference of a refund that was not paid elsewhere.", string),
@@ -329,10 +341,13 @@ export const placedOrderReply = namedSchema(
     {
       ...purchaseOptionalFields,
       ...orderOptionalFields,
-      cancelledAt: describe("This and `returns` appear only when a payment is settled again.", timestamp),
+      cancelledAt: describe(
+        "When the order was cancelled. This field and `returns` appear only if you confirm an already confirmed hold with `ifExpired`.",
+        timestamp,
+      ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "Lets its owner see the order's `customer` and `reference` without the token.",
+        "Present only if the market has `BAZAAR_TOKEN`. If its access is `open`, this secret lets a caller without a key see the order's `customer` and `reference`.",
         secret,
       ),
     },
@@ -346,20 +361,23 @@ export const orderReply = namedSchema(
     ...orderOptionalFields,
     cancelledAt: timestamp,
     returns: describe(
-      "The order stays `filled`. Cancelling it later returns only the rest.",
+      "The order's returns. They leave its status `filled`. A later cancellation takes back only the remaining units.",
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Only in the reply to a refund or return that closed more debt than it paid, or to a correction that has `misallocated`.",
+      "Warnings for staff. The reply to a refund or return has one if `owedMinor` fell by more than was refunded. The reply to a correction has them if it has `misallocated`.",
       array(string),
     ),
     misallocated: describe(
-      "Only in the reply to a correction: refunds that have taken from other parts than they were for.",
+      "Only in the reply to a correction. Lists refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part.",
       array(
         reply(
           {
             refundId: describe("The refund to correct with `reallocate`.", integer),
-            amountMinor: describe("What its own parts could bear now.", integer),
+            amountMinor: describe(
+              "The amount that can now be moved back to the parts that the refund was meant for.",
+              integer,
+            ),
           },
           {
             exchangedFor: describe("Set if it is an exchange's credit, which cannot be corrected.", integer),

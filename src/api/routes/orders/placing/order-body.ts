@@ -53,7 +53,7 @@ export const purchaseFields = {
   ...ticketField,
   from: optional(
     describe(
-      "The first listed location with enough stock supplies everything; otherwise they are used in order. Default: all selling locations.",
+      "The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations.",
       list("locations", text, locationsMax),
     ),
   ),

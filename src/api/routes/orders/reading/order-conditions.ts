@@ -29,9 +29,9 @@ export const orderConditions = {
     "With `uses`: only orders with units that were sold while the item did not require shipping, and are neither cancelled nor returned.",
     queryBoolean,
   ),
-  customer: parameter("Only this customer's.", text),
+  customer: parameter("Only the results for this customer.", text),
   reference: parameter(
-    "Only under this reference, the order's current or original one, or that of its hold.",
+    "Only orders that have this reference, were placed with it, or came from a hold with it.",
     text,
   ),
   q: parameter(
@@ -44,9 +44,18 @@ export const orderConditions = {
     "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
     fulfillmentStatesField,
   ),
-  owed: parameter("If true, only orders with `owedMinor`.", queryBoolean),
-  after: parameter("Only higher numbers. For the next page, follow `Link`.", queryInteger(0)),
-  before: parameter("Only lower numbers. `Link` sets it.", queryInteger(0)),
+  owed: parameter(
+    "If true, only orders for which the shop owes money because a refund was reversed.",
+    queryBoolean,
+  ),
+  after: parameter(
+    "Only orders with a higher number. For the next page, follow the reply's `Link` header.",
+    queryInteger(0),
+  ),
+  before: parameter(
+    "Only orders with a lower number. The URL in the reply's `Link` header sets it for the next page.",
+    queryInteger(0),
+  ),
 };
 
 export type OrderConditions = ValuesOf<typeof orderConditions>;

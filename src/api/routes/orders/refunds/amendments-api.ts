@@ -47,12 +47,15 @@ const refundBody = convert(
   object("a refund", {
     refundMinor: integerIn(1),
     of: optional(
-      describe("What it is for. By default all that is left, in proportion.", oneOfWords(...refundableParts)),
+      describe(
+        "The part of the order that is refunded. By default the refund is spread over all parts, in proportion to what is left to refund of each.",
+        oneOfWords(...refundableParts),
+      ),
     ),
     ...partFields,
     reference: optional(
       describe(
-        "Your text for the refund, such as a dispute's id. If you leave out `paidElsewhere`, it makes that true.",
+        "Your text for the refund, such as a dispute's id. A refund with a reference counts as paid outside the payment provider, unless you send `paidElsewhere: false`.",
         text,
       ),
     ),
@@ -68,7 +71,7 @@ const correctionBody = convert(
     refundMinor: optional(describe("The right amount, or 0 to withdraw the refund.", integerIn(0))),
     of: optional(
       describe(
-        "What it is for. `order` means all parts, in proportion.",
+        "The part of the order that is refunded. `order` spreads the refund proportionally over all parts.",
         oneOfWords(...refundableParts, "order"),
       ),
     ),
@@ -79,12 +82,15 @@ const correctionBody = convert(
     ...paidElsewhereFields,
     reallocate: optional(
       describe(
-        "Takes the refund from the parts as they are now, even if its amount stays. Default: false.",
+        "Divides the refund anew among goods, shipping and fees, even if its amount stays. Use it for a refund that `misallocated` names. Default: false.",
         flag,
       ),
     ),
     freedPaidElsewhere: optional(
-      describe("Marks the refund of what the correction frees as paid elsewhere. Default: false.", flag),
+      describe(
+        "If the wrong refund made a later return or cancellation refund too little, the correction adds a refund of the difference. True marks that refund as paid outside the payment provider. Default: false.",
+        flag,
+      ),
     ),
     ...orderChangeFields,
   }),
@@ -95,7 +101,8 @@ export const api = featureApi({
   routes: [
     route("PATCH /orders/:number", {
       ...orderRouteOptions,
-      summary: "Change an order's metadata. Keys that are not named stay, and `null` removes one.",
+      summary:
+        "Change an order's metadata. The keys that you leave out keep their values, and the value `null` removes a key.",
       body: annotate(
         object("a change of an order", { metadata: metadataChangeField, ...orderChangeFields }),
         {
@@ -111,7 +118,8 @@ export const api = featureApi({
     }),
     route("POST /orders/:number/refunds", {
       ...orderRouteOptions,
-      summary: "Record a refund without goods, for example of the shipping charge.",
+      summary:
+        "Record a refund for which no goods come back, for example of the shipping charge. This request moves no money.",
       query: dryRunQuery,
       body: annotate(refundBody, {
         title: "NewRefund",
@@ -127,7 +135,7 @@ export const api = featureApi({
     route("POST /orders/:number/refunds/correct", {
       ...orderRouteOptions,
       summary:
-        "Replace a wrong refund by the right one. What you leave out stays as it was, and so does the stock.",
+        "Replace a wrong refund by the right one. The fields that you leave out keep their values. The stock does not change.",
       query: dryRunQuery,
       body: annotate(correctionBody, {
         title: "RefundCorrection",
@@ -149,7 +157,7 @@ export const api = featureApi({
     route("POST /orders/:number/refunds/reverse", {
       ...orderRouteOptions,
       summary:
-        "Withdraw a refund without saying what is right, which can leave a debt. Prefer `refunds/correct`.",
+        "Withdraw a refund without replacing it. The shop may then still owe the buyer money for returned goods, so prefer `refunds/correct`.",
       body: annotate(object("a reversal", { refundId: integerIn(1), ...orderChangeFields }), {
         title: "RefundReversal",
         examples: [{ refundId: 1 }],

@@ -40,13 +40,13 @@ const exchangeFields = {
   reference: optional(
     describe("The id of the payment for the difference. Default: the old order's reference.", text),
   ),
-  customer: optional(describe("Default: the old order's customer.", text)),
+  customer: optional(describe("The new order's customer. Default: the old order's customer.", text)),
   metadata: optional(metadataField),
   ...purchaseFields,
   ...amountFields,
   differenceMinor: optional(
     describe(
-      "What the buyer is to pay, or to get if negative. If it is another amount, nothing happens.",
+      "The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused.",
       integerIn(-Number.MAX_SAFE_INTEGER),
     ),
   ),
@@ -99,7 +99,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/exchange", {
       summary:
-        "Return units of an order and place a new order in one step, or do neither. With another `customer`, it hands units on. The reply is the new order.",
+        "Return units of an order and place a new order in one step, or do neither. To give the new order to somebody else, send their name as `customer`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {

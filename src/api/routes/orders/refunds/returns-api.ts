@@ -39,7 +39,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/return", {
       summary:
-        "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
+        "Take back units that a customer has bought, and record their refund. They return to the stock, unless `restock` is false.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,

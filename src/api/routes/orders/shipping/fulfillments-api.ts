@@ -26,8 +26,12 @@ const pickedPart = convert(
   object("a picked part", {
     line: lineUnitsFields.line,
     id: describe("The item's id.", integerIn(1, requestLimits.itemsMax)),
-    name: optionalOrNull(describe("Ignored.", anyText)),
-    sku: optionalOrNull(describe("Ignored.", anyText)),
+    name: optionalOrNull(
+      describe("Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`.", anyText),
+    ),
+    sku: optionalOrNull(
+      describe("Ignored. It is accepted so that you can send back the `parts` of `GET /to-ship`.", anyText),
+    ),
     quantity: integerIn(1, requestLimits.stockMax),
     location: text,
   }),
@@ -37,13 +41,13 @@ const pickedPart = convert(
 const newFulfillmentSchema = object("a fulfillment", {
   lines: optional(
     describe(
-      "By default all units that are still to ship.",
+      "The units in the parcel. Default: all units that are still to ship.",
       distinctLinesSchema(object("a shipped line", lineUnitsFields)),
     ),
   ),
   location: optional(
     describe(
-      "Where the parcel leaves. By default each unit leaves from where it is booked, or from the shelf that keeps a unit in its place.",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another parcel took that unit, it leaves the location that has its substitute.",
       text,
     ),
   ),
@@ -86,7 +90,8 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
   return [
     route(`POST ${root}/:number/fulfillments`, {
       ...onParcel,
-      summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
+      summary:
+        "Record a fulfillment: a parcel with all or some units of an order. Its units are subtracted from the items' `committed` and `onHand`.",
       body: fulfillmentBody,
       changes: { commands: ["fulfill"], counter: orderChangeCounter },
       handle(call) {
@@ -96,7 +101,7 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
     }),
     route(`POST ${root}/:number/fulfillments/cancel`, {
       ...onParcel,
-      summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
+      summary: "Undo a fulfillment that was recorded by mistake. Its units count as unshipped again.",
       body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...orderChangeFields }), {
         examples: [{ id: 1 }],
       }),
