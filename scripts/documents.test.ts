@@ -53,14 +53,24 @@ test("every link in the docs points to an existing file, and every anchor to an 
   );
 });
 
+const { files } = JSON.parse(readRepositoryFile("package.json")) as { readonly files: readonly string[] };
+
+/** Whether the npm package has the file at `address`. npm always packs the README and the license. */
+function isPacked(address: string): boolean {
+  const [path] = address.split("#");
+  return [...files, "README.md", "LICENSE"].some((entry) => `${path}/`.startsWith(`${entry}/`));
+}
+
+// npm ignores the root's .gitignore for a folder that `files` lists.
+test("the npm package leaves out the secrets that an operator keeps beside the compose files", () => {
+  assert.deepEqual(["deploy/secrets/token", "deploy/.env"].filter(isPacked), []);
+});
+
 test("only the pages about the source code link to files that the npm package lacks", () => {
   const aboutCode =
     /^(README|ARCHITECTURE|CONTRIBUTING|docs\/(design\/.*|course\/(tour|published-protocol)|published-systems|upgrade))\.md$/;
-  const { files } = JSON.parse(readRepositoryFile("package.json")) as { readonly files: readonly string[] };
-  // npm packs these two files without being told.
-  const packed = new Set([...files, "README.md", "LICENSE"]);
   assert.deepEqual(
-    links.filter(({ page, address }) => !aboutCode.test(page) && !packed.has(address.replace(/[/#].*/, ""))),
+    links.filter(({ page, address }) => !aboutCode.test(page) && !isPacked(address)),
     [],
   );
 });
