@@ -36,7 +36,8 @@ async function setUp(t: TestContext, kind: "copy" | "restore" = "copy") {
     const office = await BoxOffice.open(market.path);
     await office.commit(request("place", { side: "buy", shape: "single", lines: [named("seat 90", 1)] }));
     await office.close();
-    await world.run(market, ["archive"]);
+    // A box office archives only once its log is as long as the other history.
+    await world.run(market, ["idle", "idle", "archive"]);
     assert.equal((await listHistoriesAt(world.archive)).length, 2);
   };
   const startWarns = async (data = market.path): Promise<boolean> => {

@@ -279,7 +279,7 @@ test("a way back loses exactly the market's orders that it lacks, and changes no
     const atUntil = { orders: kept.length, others: 0, atMs: 1, position: 1, nextOrder: 1 };
     const before: Facts = {
       ...{ disk: "empty", log: "stopped", archive: "read", joins: true, mayCreate: true, autoRestores: true },
-      histories: [history("x", "missing")],
+      histories: [history("x", round % 5 ? "clear" : "missing")],
       contents: contentsOf({ log, x }),
       untilMs,
     };
@@ -299,7 +299,11 @@ test("a way back loses exactly the market's orders that it lacks, and changes no
       contents: Object.fromEntries(contents),
     });
     assert.deepEqual(start, planRecovery(before));
-    const lost = [...new Set(log + x)].filter((order) => !kept.includes(order));
+    if (start.reason === "missing-sales") {
+      assert.equal(back?.source, undefined, "missing sales are decided on first");
+      continue;
+    }
+    const lost = [...log].filter((order) => !kept.includes(order));
     assert.deepEqual(
       [back?.served, back?.keeps.orders, back?.loses.orders],
       ["log", kept.length, lost.length],

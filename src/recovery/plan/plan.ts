@@ -23,7 +23,7 @@ export interface Contents extends Count {
   readonly givenUpBy?: Readonly<Record<string, Sales>>;
   /** The related sources that lack a change of this one, such as a sale or a revocation, and have not given it up. */
   readonly exceeds?: readonly string[];
-  /** For an undecided history, how many changes of each kind in its feed the local market lacks. */
+  /** For a history that the market has left, how many changes of each kind in its feed the local market lacks. */
   readonly lacked?: Readonly<Record<string, number>> | undefined;
   /** Where an archived history ended when it was counted. */
   readonly lastIndex?: number;
@@ -305,6 +305,8 @@ export function offerEarlierTime(facts: Facts): readonly Choice[] {
 /** Offers each related history that the market has left, whole or up to `--until`, in place of the present one. */
 export function offerWaysBack(facts: Facts): readonly Choice[] {
   const { histories, contents, untilMs, undo = [] } = facts;
+  // A restore lists the orders of only one history, so those of a disputed one would vanish unlisted.
+  if (histories.some(isDisputed)) return [];
   const related = histories.filter(({ isRelated }) => isRelated);
   const own = related.find(({ isContinued }) => isContinued)?.location ?? "";
   const served = [localSourceOf(facts), own].find((source) => source in contents);

@@ -16,6 +16,7 @@ import {
   type Choice,
   canContinue,
   type Facts,
+  type History,
   isDisputed,
   isLocal,
   localSources,
@@ -166,7 +167,8 @@ const steps: Record<Plan["step"], string> = {
 const sourceName = (source: string): string =>
   ({ disk: "the database on this disk", log: "this market's own log" })[source] ?? source;
 
-function describeAction(choice: Choice, { contents, disk, log }: Facts): readonly string[] {
+function describeAction(choice: Choice, facts: Facts): readonly string[] {
+  const { contents, disk, log } = facts;
   const [{ action, served }, source] = [choice, sourceOf(choice)];
   if (action === "create") return ["Create a new market."];
   if (action === "continue")
@@ -179,7 +181,8 @@ function describeAction(choice: Choice, { contents, disk, log }: Facts): readonl
   if (choice.protects && served)
     return [
       `${restore}${time}, and give up the market's present history.`,
-      "Lists the orders that it drops. Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
+      "Stock and prices become those of the restored history. The dropped orders are listed.",
+      "Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
     ];
   if (atUntil)
     return [
@@ -190,6 +193,9 @@ function describeAction(choice: Choice, { contents, disk, log }: Facts): readonl
   return [
     `${restore}, and give up ${sourceName(served)}, which served customers.`,
     "Skips its positions and numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
+    ...(undecidedLocations(facts).includes(served)
+      ? ["Its changes of stock and prices are not repeated."]
+      : []),
   ];
 }
 
@@ -206,6 +212,17 @@ function countGivenUpEarlier(choice: Choice, facts: Facts): { revived: number; d
     revived: Math.max(0, ...sources.map((other) => givenUp(source, other, keeps.orders))),
     dropped: Math.max(0, ...sources.map((other) => givenUp(other, source))),
   };
+}
+
+/** Warns that a way back repeats the erasures of a third history, which may be a test copy's. */
+function describeProtected({ id, location }: History, { contents }: Facts): readonly string[] {
+  const lacked = contents[location]?.lacked;
+  const kinds = ["customer-erased", "key-changed"];
+  const counts = lacked ? kinds.map((kind) => `${lacked[kind] ?? 0} ${kind}`).join(", ") : "not counted";
+  return [
+    `Repeats the erasures and revocations of ${location} too (${counts}). That cannot be undone.`,
+    `If that history was a test, run this command with --undo ${id} to get new choices.`,
+  ];
 }
 
 function describeChoice(choice: Choice, facts: Facts): string {
@@ -234,10 +251,7 @@ function describeChoice(choice: Choice, facts: Facts): string {
       (other) =>
         `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
     ),
-    ...alsoProtected.map(
-      ({ id, location }) =>
-        `Repeats the erasures and revocations of ${location} too. If that was a test, add --undo ${id}.`,
-    ),
+    ...alsoProtected.flatMap((history) => describeProtected(history, facts)),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
       ? [`Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`]
@@ -286,6 +300,9 @@ function listClearHistories({ facts, summaries = [], start }: Survey): readonly 
       ? [
           "The market has the sales of these related histories, or has given them up:",
           formatMarketList(related),
+          ...(facts.histories.some(isDisputed)
+            ? ["To be offered one of them, first make a choice below, and then run `bazaar recover` again."]
+            : []),
         ]
       : []),
     ...(separate.length > 0

@@ -86,8 +86,7 @@ export async function countContents(
   for (const source of sources)
     origins.set(source, await readSourceOrigin(source, survey).catch(() => undefined));
   const marked = new Map<string, MarkedSource>();
-  const timeProblems: string[] = [];
-  const read = async (source: string): Promise<MarkedSource | undefined> => {
+  const read = async (source: string): Promise<MarkedSource> => {
     if (source === "disk") return await markDatabase(scratch, local.newest?.database);
     if (source === "log") {
       const { directory } = await buildLogState(survey, local, replayDirectory(scratch), say);
@@ -95,16 +94,13 @@ export async function countContents(
       return await markDatabase(scratch, database).finally(() => database?.close());
     }
     const archive = await findArchivedMarket(source);
-    let atUntil: Contents["atUntil"];
-    if (untilMs !== undefined) {
-      const restore = { ...replayRoom(scratch), archive, untilMs, warn: say };
-      atUntil = await countAtTime(restore, (problem) => timeProblems.push(`${source}: ${problem}`));
-      if (atUntil === undefined && optional.includes(source)) return undefined;
-    }
-    const isUndecided = archived.some((each) => each.location === source && each.isUndecided);
-    const localMarks = [...marked].flatMap(([name, { marks }]) =>
-      isUndecided && isLocal(name) ? marks : [],
+    const room = replayRoom(scratch);
+    const atUntil =
+      untilMs === undefined ? undefined : await countAtTime({ ...room, archive, untilMs, warn: say });
+    const isLeft = archived.some(
+      (each) => each.location === source && each.verdict === "clear" && !each.isContinued,
     );
+    const localMarks = [...marked].flatMap(([name, { marks }]) => (isLeft && isLocal(name) ? marks : []));
     // What was given up of an optional history must not lessen the losses that other choices show.
     const compared: SourceOrigins = optional.includes(source) ? new Map() : origins;
     return { ...(await markHistory(source, archive, compared, scratch, localMarks)), atUntil };
@@ -112,17 +108,15 @@ export async function countContents(
   for (const source of origins.keys()) {
     say(`counting the orders: ${source}`);
     await read(source).then(
-      (marks) => marks && marked.set(source, marks),
+      (marks) => marked.set(source, marks),
       ({ message }: Error) => say(`They cannot be counted: ${message}`),
     );
   }
-  if (untilMs !== undefined && ![...marked.values()].some(({ atUntil }) => atUntil)) {
-    for (const problem of timeProblems) say(problem);
+  if (untilMs !== undefined && ![...marked.values()].some(({ atUntil }) => atUntil))
     throw usageFailure(
       `No archived history of this market can be restored to ${isoTime(untilMs)}. No orders or stock were changed.`,
       "Check --until and --archive.",
     );
-  }
   return compareSources([...marked], origins);
 }
 
@@ -233,7 +227,7 @@ async function countKinds(end: NewestState, sharedRows: number): Promise<Content
 }
 
 /** Replays as the restore will, because the times of the changes may come from a wrong clock. */
-async function countAtTime(restore: ArchiveRestoreOptions, onProblem: Say): Promise<Contents["atUntil"]> {
+async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["atUntil"]> {
   const spans = restorableSpans(restore.archive.inventory);
   try {
     if (spans.every(({ toMs }) => toMs < restore.untilMs)) throw usageFailure("It ends before that time.");
@@ -246,7 +240,7 @@ async function countAtTime(restore: ArchiveRestoreOptions, onProblem: Say): Prom
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     const times = spans.map(({ fromMs, toMs }) => ` It reaches from ${isoTime(fromMs)} to ${isoTime(toMs)}.`);
-    onProblem(error.message + times.join(""));
+    restore.warn(error.message + times.join(""));
     return undefined;
   }
 }

@@ -46,14 +46,15 @@ export async function findLastChange(
   return found > 0 && segment ? markOf(segment) : undefined;
 }
 
-export const changeWarningName = (id = ""): string => `changes-${id}`;
+/** A warning's name is this prefix and the history's id. */
+export const changeWarningPrefix = "changes-";
 
 export function changeWarning({ location, verdict }: ComparedHistory): ArchiveWarning | undefined {
   if (verdict.lastChange === undefined) return undefined;
   return {
     title: "has changes that this market lacks",
     meaning: `${location} has changes other than sales. If this market's data was put back, its stock and prices may be outdated, revoked keys may work, and erased customers may be back.`,
-    advice: `${recoverAdvice} If the changes come from a test copy, \`bazaar archive acknowledge\` is enough.`,
+    advice: `${recoverAdvice} Give it this host's data directory. If that history was a test copy's, or has been removed, \`bazaar archive acknowledge\` is enough.`,
     accepts: { id: verdict.lastChange, index: indexOfMark(verdict.lastChange) },
   };
 }
@@ -85,9 +86,9 @@ export async function withdrawChangeWarnings(
 async function readWarnedMarks(notes: MarketObjects, history: ComparedHistory): Promise<Map<string, string>> {
   const marks = new Map<string, string>();
   for (const [key, { accepts }] of await readUnacknowledgedWarnings(notes)) {
-    if (accepts === undefined || !key.includes(changeWarningName())) continue;
+    if (accepts === undefined || !key.includes(changeWarningPrefix)) continue;
     // A fork changes a history's id, and pruning removes its marks, so either may identify it.
-    const hasId = history.of === "other" && key.includes(changeWarningName(history.id));
+    const hasId = history.of === "other" && key.includes(changeWarningPrefix + history.id);
     if (hasId || (await listMarks(history, accepts.index)).has(accepts.id)) marks.set(key, accepts.id);
   }
   return marks;

@@ -22,7 +22,7 @@ import {
 import type { FolderVerdict, LocalData } from "./compare-folder.ts";
 import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
 import { hasSales, type MissingSales, type SalesCount } from "./missing-sales.ts";
-import { changeWarning, changeWarningName } from "./other-changes.ts";
+import { changeWarning, changeWarningPrefix } from "./other-changes.ts";
 
 export function describeMissingSales(sales: SalesCount & Partial<MissingSales>): string {
   const { orders, holds, others, untilMs, problem } = sales;
@@ -93,7 +93,7 @@ export async function recordFinding(
   const { id, of, verdict, end, accepted, isForked } = finding;
   // The notes below hide these changes from the next comparison, so the warning must be stored first.
   const aboutChanges = changeWarning(finding);
-  if (aboutChanges !== undefined) await raiseWarning(notes, changeWarningName(id), aboutChanges);
+  if (aboutChanges !== undefined) await raiseWarning(notes, changeWarningPrefix + id, aboutChanges);
   if (isForked !== undefined) await updateForkNote(notes, location, isForked ? end : undefined);
   if (accepted !== undefined) await writeAcceptedLoss(notes, id, accepted);
   const before = await readFolderNote(notes, finding);
