@@ -1,7 +1,7 @@
 /** Follows the advice that `doctor` and `forget-customer` give about the databases that healing and recoveries leave. */
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { listSetAsideData, removalAdvice } from "../../src/cli/diagnosis/set-aside-data.ts";
@@ -13,7 +13,7 @@ import { quarantineStore } from "../../src/storage/sqlite/file/damage.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { BoxOffice } from "./box-office.ts";
 
-test("the printed commands remove every old database, and nothing that a market needs", async (t) => {
+test("the printed commands remove old databases, and nothing that a market needs", async (t) => {
   const root = temporaryDirectory(t);
   const data = join(root, "Ann's [shop]");
   const [first, current, unrelated] = [`${data}/restored`, `${data}/restored-2`, `${data}/restored-3`];
@@ -22,7 +22,9 @@ test("the printed commands remove every old database, and nothing that a market 
     await BoxOffice.create(directory);
     writeFileSync(`${directory}/order-1/orders.sqlite`, "ann");
   }
-  assert.deepEqual(await listSetAsideData(data), []);
+  const doubtsFrom = async (directory: string) =>
+    (await listSetAsideData(directory)).map(({ doubt }) => doubt);
+  assert.deepEqual(await doubtsFrom(unrelated), []);
   writeSuccessor(data, first, current);
   renameSync(`${first}/order-1`, `${root}/other-disk`);
   symlinkSync(`${root}/other-disk`, `${first}/order-1`);
@@ -33,13 +35,18 @@ test("the printed commands remove every old database, and nothing that a market 
 
   const advice = removalAdvice(await listSetAsideData(current));
   const commands = advice.match(/(?<=^ {2}[1-9]\d* [KM]iB: )rm .*/gm) ?? [];
-  assert.equal(commands.length, 4, advice);
+  assert.equal(commands.length, 3, advice);
   renameSync(current, `${root}/moved`);
-  assert.deepEqual(await listSetAsideData(data), [], "the old data may be all that is left");
+  assert.deepEqual(
+    await doubtsFrom(data),
+    ["not-replaced", "not-replaced"],
+    "the old data may be all that is left",
+  );
   renameSync(`${root}/moved`, current);
 
   execSync(commands.join(" && "));
-  assert.deepEqual(await listSetAsideData(current), []);
+  assert.deepEqual(await doubtsFrom(current), ["linked", "not-replaced"]);
+  rmSync(`${root}/other-disk/orders.sqlite`);
   assert.deepEqual(
     readdirSync(root, { recursive: true, encoding: "utf8" })
       .filter((path) => /orders\.sqlite$|set-aside/.test(path))
@@ -50,5 +57,5 @@ test("the printed commands remove every old database, and nothing that a market 
   assert.deepEqual([data, first].map(currentDataDirectory), [current, current]);
 
   quarantineStore(replica);
-  assert.match(removalAdvice(await listSetAsideData(current)), /only after its replica has been rebuilt/);
+  assert.match(removalAdvice(await listSetAsideData(current)), /keep it until its replica has been rebuilt/);
 });

@@ -88,7 +88,7 @@ test("`doctor` reports each kind of fault exactly once, with the expected severi
   const cases: readonly (readonly [Partial<DoctorFacts>, ...string[]])[] = [
     [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
     [
-      { setAside: [{ paths: ["/data/order-1"], bytes: 1, awaitsRebuild: false }] },
+      { setAside: [{ paths: ["/data/order-1"], bytes: 1 }] },
       "notice disks: Healing or a recovery has left old copies of the data on this host",
     ],
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
