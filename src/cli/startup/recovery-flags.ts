@@ -11,7 +11,7 @@ type StartFlags = FlagsOf<"up"> & Partial<Pick<FlagsOf<"recover">, "until" | "un
 function restorePointOf({ until, undo = [], archive }: StartFlags): Pick<StartContext, "untilMs" | "undo"> {
   if (until === undefined && undo.length === 0) return {};
   // A history's id marks it as a test copy, which also matters when the operator goes back to another history's end.
-  const namesOnlyHistories = undo.every((value) => /^[0-9a-f]{32}(,[0-9a-f]{32})*$/.test(value));
+  const namesOnlyHistories = undo.every((value) => /^([0-9a-f]{32}\b[, ]*)+$/.test(value));
   if (until === undefined && namesOnlyHistories) return { undo };
   if (until === undefined)
     throw usageFailure(

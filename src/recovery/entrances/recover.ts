@@ -97,7 +97,7 @@ async function choose(id: string, plan: Plan, survey: Survey, request: RecoverRe
       exitCodes.failure,
       `${quoteForMessage(id)} is not among the choices now. No orders or stock were changed.`,
       [
-        "A market may have run since it was offered. Run this command without --choose to see the current choices.",
+        "A market may have run since it was offered, or --until or --undo has changed. Run this command without --choose to see the current choices.",
       ],
     );
   const { log, orders, say, data: given, "quiet-for": quietSeconds } = request;

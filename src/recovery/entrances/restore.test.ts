@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
-import { test } from "node:test";
+import { cpSync, rmSync } from "node:fs";
+import { type TestContext, test } from "node:test";
 import { idempotencyKeyId, named, order } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { orderNumber } from "../../lib/units.ts";
@@ -11,6 +11,18 @@ import { restore } from "./restore.ts";
 const buy = (key: number, quantity = 1) => order(idempotencyKeyId(key), "buy", named("Rope", quantity));
 const archiveOf = ({ lastSegment, origin }: ArchivedShop): string =>
   lastSegment.slice(0, lastSegment.indexOf(`/${origin.cluster}`));
+
+/** A restore reads its time from `performance`, which must follow the fixture's mocked `Date`. */
+function restoreLater(t: TestContext, shop: ArchivedShop): Promise<ArchivedShop> {
+  t.mock.timers.tick(60_000);
+  const offsetMs = Date.now() - performance.timeOrigin - performance.now();
+  const now = performance.now.bind(performance);
+  const { mock } = t.mock.method(performance, "now", () => now() + offsetMs);
+  return shop.restore().finally(() => {
+    mock.restore();
+    t.mock.timers.tick(3_600_000);
+  });
+}
 
 async function check(archive: string, until?: string): Promise<string> {
   const printed: string[] = [];
@@ -23,8 +35,7 @@ async function check(archive: string, until?: string): Promise<string> {
 test("a check reads the history that replaced all others, but guesses none", async (t) => {
   const first = await ArchivedShop.create(t, latestRules);
   const archive = archiveOf(first);
-  t.mock.timers.tick(1_000);
-  const second = await first.restore();
+  const second = await restoreLater(t, first);
   await writeCurrentMetadata(second.objects, second.origin);
   await second.run(buy(1));
   assert.match(
@@ -39,6 +50,10 @@ test("a check reads the history that replaced all others, but guesses none", asy
   await first.run();
   await second.run(buy(2));
   await assert.rejects(check(archive), /has 2 markets/);
+  // It remains a test copy after its beginning was pruned.
+  rmSync(`${archive}/${second.origin.cluster}`, { recursive: true });
+  await second.takeFullCopy();
+  await assert.rejects(check(archive), /has 2 markets/);
 });
 
 test("a restored market has not replaced another shop in its archive", async (t) => {
@@ -48,8 +63,7 @@ test("a restored market has not replaced another shop in its archive", async (t)
   await other.takeFullCopy();
   t.mock.timers.reset();
   const first = await ArchivedShop.create(t, latestRules);
-  t.mock.timers.tick(60_000);
-  await first.restore();
+  await restoreLater(t, first);
   cpSync(archiveOf(other), archiveOf(first), { recursive: true });
   await assert.rejects(check(archiveOf(first)), /has 3 markets/);
 });

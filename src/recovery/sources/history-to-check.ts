@@ -7,6 +7,7 @@ import {
   summarizeMarket,
 } from "../../storage/archive/reading/market-summary.ts";
 import { areRelated, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
+import { restoredAtMs } from "../../storage/backup/restored-state.ts";
 import type { RestoreOutput } from "./restore-progress.ts";
 
 /**
@@ -25,15 +26,14 @@ export async function findHistoryToCheck(location: string, { print }: RestoreOut
 }
 
 /** Whether `newest` is a restore of the same market that began after all others had ended. A test copy runs beside them. */
-async function hasReplaced(
-  { objects, firstMs = 0 }: MarketSummary,
-  others: readonly MarketSummary[],
-): Promise<boolean> {
+async function hasReplaced({ objects }: MarketSummary, others: readonly MarketSummary[]): Promise<boolean> {
   const origin = await readArchivedOrigin(objects);
-  if (origin === undefined || origin.restorations.length === 0) return false;
-  for (const { objects, lastMs = firstMs } of others) {
+  const restoration = origin?.restorations.at(-1);
+  if (origin === undefined || restoration === undefined) return false;
+  const beganMs = restoredAtMs(restoration);
+  for (const { objects, lastMs = beganMs } of others) {
     const other = await readArchivedOrigin(objects);
-    if (other === undefined || !areRelated(origin, other) || lastMs >= firstMs) return false;
+    if (other === undefined || !areRelated(origin, other) || lastMs >= beganMs) return false;
   }
   return true;
 }
