@@ -148,14 +148,18 @@ export class BoxOffice {
     );
   }
 
-  /** Connects the market to its archive folder, as a replica does when it starts. */
-  async connectToArchive(location: string, objects: MarketObjects): Promise<void> {
+  /**
+   * Connects the market to its archive folder, as a replica does when it starts. Only with `confirmsLogEnd` can it
+   * archive while another history in the folder is longer than its own.
+   */
+  async connectToArchive(location: string, objects: MarketObjects, confirmsLogEnd = false): Promise<void> {
     const state = this.#state;
     const log = {
       leadership: { leading: true },
       get lastIndex() {
         return state.last.index;
       },
+      ...(confirmsLogEnd && { barrier: async () => state.last.index }),
       read: this.#wal.read.bind(this.#wal),
     };
     const host: ArchiverOwner = {

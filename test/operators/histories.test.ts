@@ -1,7 +1,7 @@
 /**
  * Runs random sequences of operator actions, such as copying, restoring and restarting data directories. Once a
  * readable archive records a sale, shipment or refund, it must never happen a second time, unless the operator has
- * explicitly accepted that risk.
+ * explicitly accepted that risk. Other sequences undo mistakes, and must end in the shop that the operator meant.
  */
 // Needs its own process, because it reuses store threads regardless of BAZAAR_TEST_DEPTH.
 
@@ -10,7 +10,9 @@ import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
+import { embeddedSite } from "./embedded-site.ts";
 import { runHistory } from "./history.ts";
+import { runUndoHistory } from "./undo-history.ts";
 import { OperatorWorld } from "./world.ts";
 
 reuseStoreThreads();
@@ -38,3 +40,11 @@ for (const seed of new Set([...byDepth([], [], Object.values(regressionSeeds)), 
     });
   });
 }
+
+for (const seed of newSeeds.slice(0, 20))
+  test(`undos, snapshots and test copies end in the right shop, with every dropped order listed (seed ${seed})`, (t) =>
+    runUndoHistory(embeddedSite(temporaryDirectory(t), temporaryDirectory(t)), seed, [
+      ["undo", "undo", "undo", "go-back"],
+      ["snapshot"],
+      ["test-copy"],
+    ]));

@@ -10,9 +10,11 @@ import { byDepth, fullTest } from "../../../src/lib/depth.test-support.ts";
 import type { Choice } from "../../../src/recovery/plan/plan.ts";
 import { skipWithoutEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { skipWithoutPostgres } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import { runUndoHistory } from "../undo-history.ts";
 import { type Databases, startEtcdDatabases, startPostgresDatabases } from "./databases.ts";
 import { Deployment, summarizeChoice } from "./deployment.ts";
 import { runDrawnHistory } from "./drawn-history.ts";
+import { engineSite } from "./engine-site.ts";
 
 const rounds = byDepth(1, 1, 3);
 
@@ -118,6 +120,15 @@ for (const [engine, startDatabases, skip, example, seedOffsets] of [
       await shop.strandRestore();
       await shop.choose(await offered(shop, "restore-archive keeps 1, loses 0"));
     });
+
+    fullTest("several undos in a row end in the right shop, with every dropped order listed", async (t) =>
+      runUndoHistory(await engineSite(t, databases), testSeed, [["undo", "undo", "undo", "go-back"]]),
+    );
+
+    fullTest(
+      "after a snapshot or an edited test copy, the shop starts, and warns until the choice",
+      async (t) => runUndoHistory(await engineSite(t, databases), testSeed, [["snapshot"], ["test-copy"]]),
+    );
 
     for (const seed of seedOffsets.map((offset) => testSeed + offset))
       test(`each choice in a drawn history keeps and loses what it said (seed ${seed})`, async (t) => {
