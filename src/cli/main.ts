@@ -7,9 +7,9 @@ import { askSupervisorOrThrow } from "../processes/supervisor/control/control-cl
 import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
 import { followSuccessors } from "../processes/supervisor/data-directory/successor.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
+import { helpText } from "./arguments/help-text.ts";
 import { npmBannerWarning, rewriteCommandHints } from "./arguments/invocation.ts";
 import {
-  helpText,
   type ParsedSubcommand,
   parseCommandLine,
   rejectFlagsSwallowedByNpm,
@@ -64,7 +64,7 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   const parsed = parseCommandLine(words);
   switch (parsed.kind) {
     case "help":
-      process.stdout.write(helpText(parsed.subcommand));
+      process.stdout.write(helpText(parsed.subcommand, process.stdout.columns));
       return exitCodes.ok;
     case "version":
       process.stdout.write(`${versionText()}\n`);

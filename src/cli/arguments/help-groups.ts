@@ -4,15 +4,17 @@
 type HelpGroups = Readonly<Record<string, string>>;
 
 export const subcommandGroups: HelpGroups = {
-  "Run a market": "init up status doctor console watch config drain down",
-  Sell: "import receive count export sale rehearse key access webhook forget-customer",
-  "Back up and repair": "recover backup restore archive check repair member log",
+  Everyday: "init up status import key backup down",
+  Sell: "receive count export sale rehearse access webhook forget-customer",
+  "Watch and maintain": "doctor console watch config drain",
+  "Back up and repair": "recover restore archive check repair member log",
   "Break a market": "kill start pause resume cut slow heal torture",
   "Learn and test": "demo tier playground lesson shop verify sim evaluate",
 };
 
 export const upFlagGroups: HelpGroups = {
-  Market: "data config market port host standalone office console",
+  Everyday: "config office data port host",
+  Market: "market standalone console",
   Access: "access min-access guard-sells no-token allow-origin trust-proxy tls-cert tls-key",
   Selling:
     "longest-hold units-per-hold offer-seconds import-similar import-locations import-surplus allow-private-webhooks",

@@ -30,10 +30,15 @@ export const marketSubcommands = {
     flags: {
       market: text(
         "NAME|FILE",
-        "stocks, numbered-stocks, toys, books or a file, see docs/market-files.md (default: as in the data directory; for a new one stocks, or the dialect's)",
+        "what a new market sells: the built-in stocks, numbered-stocks, toys or books, or a market file, see docs/market-files.md (default: as in the data directory; for a new one stocks, or the dialect's)",
       ),
       dialect: choice(dialectNames, "also serve the API of a published system (docs/published-systems.md)"),
-      port: integer("N", [0, portMax], "public port; 0: any free port", 8_000),
+      port: integer(
+        "N",
+        [0, portMax],
+        "port of the API, the back office and the manual; 0: any free port",
+        8_000,
+      ),
       host: text("ADDRESS", "address to listen on", "127.0.0.1"),
       "tls-cert": text("FILE", "serve HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
       "tls-key": text(
@@ -50,16 +55,18 @@ export const marketSubcommands = {
         "ORIGIN",
         "let web pages of this origin, such as https://shop.example, use the API; '*': any origin; may be repeated",
       ),
-      "guard-sells": toggle("orders of type sell need BAZAAR_TOKEN, or a key that also has the scope stock"),
+      "guard-sells": toggle(
+        "require BAZAAR_TOKEN, or a key that also has the scope stock, for orders of type sell, which add stock",
+      ),
       "no-token": toggle("forget the BAZAAR_TOKEN of an earlier start, which otherwise stays in force"),
       ...Object.fromEntries(featureSettings.map((setting) => [setting.flag, setting])),
       standalone: toggle("run the market in one process, with one order replica and no failover"),
       "warm-up": toggle(
-        "after the start, sell from a scratch market, so that a sale begins with compiled code",
+        "after the start, place orders in a temporary market, so that the first real orders are fast",
       ),
       orders: choice(
         replicaCounts,
-        "number of order replicas (default: as in the data directory; for a new one 3)",
+        "number of order replicas, the processes that each store all orders (default: as in the data directory; for a new one 3)",
       ),
       log: logFlag(
         "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, UNSAFE: the data directory's --protocol, for a new one asterix",
@@ -88,15 +95,15 @@ export const marketSubcommands = {
         "address at which the market's other hosts reach this one (default: the local address of its connection to the engine)",
       ),
       "host-ports": portRange(
-        "ports on which the market's other hosts reach this one: one, and one more for each order replica (default: any from 20000 to 32000)",
+        "ports on which the market's other hosts reach this host; it needs one port, and one more for each order replica (default: any from 20000 to 32000)",
       ),
       frontends: integer(
         "N",
         [1, 8],
-        "number of front-ends; they share the public port, and each also has one of its own",
+        "number of front-ends, the processes that answer clients; they share --port, and each also has a port of its own",
         1,
       ),
-      catalogs: integer("N", [0, 8], "number of catalogs", 2),
+      catalogs: integer("N", [0, 8], "number of catalogs, the processes that look up items", 2),
       cache: integer(
         "N|off",
         [0, 100_000],
@@ -108,7 +115,7 @@ export const marketSubcommands = {
         "port of the console on 127.0.0.1, a page that shows the market; if it is taken, any free one (default: 100 above --port)",
       ),
       office: toggle(
-        "print the back office's address; if the market has never had a key, also make and print one with the scope admin, except with --print json or a --log-level above info",
+        "print the address of the back office, where staff work; if the market has never had a key, also create and print an admin key, except with --print json or a --log-level above info",
       ),
       control: toggle("let the console place orders and change items"),
       lab: toggle("let the console break the market, and run shoppers"),
@@ -123,7 +130,9 @@ export const marketSubcommands = {
         "info",
       ),
       "access-log": toggle("print one line of JSON for each request, without secrets or customers"),
-      "access-log-customers": toggle("name the customer in the access log, which no erasure reaches"),
+      "access-log-customers": toggle(
+        "name the customer in the access log; erasing a customer does not remove these lines",
+      ),
       "log-keep": number(
         "MIB",
         [0, mebibytesMax],
@@ -142,13 +151,13 @@ export const marketSubcommands = {
       data,
     },
     notes: [
-      'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable the file. `config` shows the result.',
+      'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable overrides the file. `config` shows the result.',
       "--market, --orders, --protocol, --access, --no-token and --host-name are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
-      "If the environment variable BAZAAR_TOKEN is set, requests that change items, cancel orders or list them must send it, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
+      "A shop from `init` requires keys, see docs/access.md. To protect a market whose access is open, set the environment variable BAZAAR_TOKEN. Requests that change items, cancel orders or list orders must then send that token, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
     ],
   }),
   status: subcommand({
-    summary: "show all processes, the leader, and how far each replica is",
+    summary: "show which processes run, which replica leads, and whether the others are up to date",
     flags: { data, json },
   }),
   doctor: subcommand({

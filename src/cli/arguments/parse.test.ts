@@ -6,7 +6,8 @@ import { editDistance, nearest } from "../../lib/nearest.ts";
 import { defaultSegmentBytes } from "../../replication/wal/segments.ts";
 import { loadProgram } from "../subcommand-program.ts";
 import { subcommandGroups, upFlagGroups } from "./help-groups.ts";
-import { helpText, parseCommandLine } from "./parse.ts";
+import { helpText } from "./help-text.ts";
+import { parseCommandLine } from "./parse.ts";
 import { resolveFlags } from "./settings.ts";
 import { subcommands } from "./subcommand-table.ts";
 
@@ -93,7 +94,10 @@ test("the cache size may be 0, and log sizes may be fractions of a mebibyte", as
   const parsed = await parse(["up", "--cache", "off", "--log-keep", "0.5", "--log-segment=0.0625"]);
   const { cache, "log-keep": kept, "log-segment": segment } = parsed.flags;
   assert.deepEqual([cache, kept, segment], [0, 0.5, 0.0625]);
-  assert.match(helpText("up"), /--cache N\|off .* \(default: as many as fit into 64 MiB\)/);
+  assert.match(
+    helpText("up").replace(/\n {3,}/g, " "),
+    /--cache N\|off .* \(default: as many as fit into 64 MiB\)/,
+  );
 });
 
 test("the default of --log-segment equals the write-ahead log's default segment size", () => {
@@ -147,7 +151,7 @@ test("properties of Object.prototype are not mistaken for subcommands or flags",
 test("`help` lists every subcommand but the internal ones, and every flag of a subcommand", () => {
   const overview = helpText(undefined);
   for (const [name, spec] of Object.entries(subcommands)) {
-    assert.equal(overview.includes(`\n  ${name} `), spec.internal !== true, name);
+    assert.equal(new RegExp(`^  ${name}\\s`, "m").test(overview), spec.internal !== true, name);
     const help = helpText(name);
     for (const flag of Object.keys(spec.flags)) assert.ok(help.includes(`--${flag}`), `${name} --${flag}`);
   }
@@ -177,11 +181,31 @@ test("the edit distance counts swapping two adjacent characters as one edit", ()
 
 test("the help groups every subcommand and every flag of `up` by purpose, the everyday ones first", () => {
   for (const [help, groups, start] of [
-    [helpText(undefined), subcommandGroups, /\n\nRun a market:\n {2}init DIR .*\n {2}up /],
-    [helpText("up"), upFlagGroups, /\n\nMarket:\n {2}--data DIR /],
+    [helpText(undefined), subcommandGroups, /\n {4}bazaar init .*\n\nEveryday:\n {2}init DIR /s],
+    [helpText("up"), upFlagGroups, /\n {4}bazaar up .*\n\nEveryday:\n {2}--config FILE /],
   ] as const) {
     assert.match(help, start);
     const shown = Array.from(help.matchAll(/^ {2}(?:--)?([\w-]+)/gm), ([, name]) => name);
     assert.deepEqual(shown, Object.values(groups).join(" ").split(" "));
+  }
+});
+
+test("every help fits the terminal, and keeps all its words", () => {
+  const widths = [
+    [60, 60],
+    [73, 73],
+    [undefined, 80],
+    [0, 80],
+    [300, 100],
+  ] as const;
+  for (const [columns, width] of widths) {
+    for (const name of [undefined, ...Object.keys(subcommands)])
+      for (const line of helpText(name, columns).split("\n"))
+        assert.ok(line.length <= width || (width < 80 && !line.trim().includes(" ")), `${width}: ${line}`);
+    for (const [name, { summary, flags, notes = [] }] of Object.entries(subcommands)) {
+      const unwrapped = helpText(name, columns).replace(/\n */g, " ");
+      for (const text of [summary, ...notes, ...Object.values(flags).map(({ help }) => help)])
+        assert.ok(unwrapped.includes(text), text);
+    }
   }
 });

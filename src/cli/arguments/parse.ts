@@ -10,7 +10,7 @@ import { type Flag, type Flags, quoteForMessage } from "../../lib/command-line/f
 import { config } from "../../lib/command-line/subcommand.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
-import { groupByPurpose, subcommandGroups, upFlagGroups } from "./help-groups.ts";
+import { groupByPurpose, subcommandGroups } from "./help-groups.ts";
 import { commandToType, type Environment } from "./invocation.ts";
 import type { SubcommandSpec } from "./subcommand-spec.ts";
 import { subcommands } from "./subcommand-table.ts";
@@ -179,45 +179,8 @@ const subcommandSuggestions: ReadonlyMap<string, string> = new Map([
   ["run", "up"],
 ]);
 
-const listedSubcommands = groupByPurpose(
+export const listedSubcommands = groupByPurpose(
   Object.fromEntries(Object.entries(subcommands).filter(([, { internal }]) => internal !== true)),
   subcommandGroups,
 );
 export const publicSubcommands = [...listedSubcommands.values()].flat();
-
-/** Formats each group as two columns, below its heading if it has one. */
-function formatGroups<T>(
-  groups: ReadonlyMap<string, readonly (readonly [string, T])[]>,
-  toRow: (name: string, entry: T) => readonly [string, string],
-): string {
-  const texts = Array.from(groups, ([heading, entries]) => {
-    const rows = entries.map(([name, entry]) => toRow(name, entry));
-    const width = Math.max(...rows.map(([left]) => left.length));
-    return (
-      (heading && `${heading}:\n`) +
-      rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}\n`).join("")
-    );
-  });
-  return texts.join("\n");
-}
-
-export function helpText(subcommand: string | undefined): string {
-  if (subcommand === undefined) {
-    const rows = formatGroups(listedSubcommands, (name, { operands = [], summary }) => [
-      [name, ...operands].join(" "),
-      summary,
-    ]);
-    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${rows}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
-  }
-  const { summary, operands = [], notes = [] } = subcommandSpec(subcommand);
-  const flags = flagsListedInHelp(subcommand);
-  const groups =
-    subcommand === "up" ? groupByPurpose(flags, upFlagGroups) : new Map([["", Object.entries(flags)]]);
-  const rows = formatGroups(groups, (name, flag) => {
-    const usage = flag.placeholder === undefined ? `--${name}` : `--${name} ${flag.placeholder}`;
-    const hasDefault = typeof flag.default === "string" || typeof flag.default === "number";
-    return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];
-  });
-  const paragraphs = notes.map((note) => `\n${note}\n`).join("");
-  return `bazaar ${[subcommand, ...operands].join(" ")}: ${summary}\n\n${rows}${paragraphs}`;
-}

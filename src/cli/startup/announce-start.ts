@@ -58,8 +58,10 @@ export function announceLayout(
   const count = market.itemCount ?? market.items.length;
   const items = count === 1 ? "1 item" : `${count} items`;
   const { orders, catalogs, frontends, plainAddress } = layout;
-  const ports = (services: readonly ServiceAddress[]): string =>
-    services.length === 0 ? "none" : services.map(({ name, port }) => `${name} ${port}`).join(", ");
+  const ports = (services: readonly ServiceAddress[], task: string): string =>
+    services.length === 0
+      ? "none"
+      : `${services.map(({ name, port }) => `${name} ${port}`).join(", ")} (processes that ${task}, with their ports)`;
   const each = frontends.length > 1 ? " at each front-end" : "";
   // With `--log course`, the teaching protocol, front-ends have no connection limit.
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
@@ -70,9 +72,9 @@ export function announceLayout(
       : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
     `data        ${directory}\n` +
     (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
-    `orders      ${ports(orders)}\n` +
-    `catalogs    ${ports(catalogs)}\n` +
-    `front-ends  ${ports(frontends)}\n` +
+    `orders      ${ports(orders, "store orders")}\n` +
+    `catalogs    ${ports(catalogs, "look up items")}\n` +
+    `front-ends  ${ports(frontends, "answer clients")}\n` +
     layout.externalTiers.map((tier) => `left out    ${describeExternalTier(tier)}\n`).join("") +
     (plainAddress === undefined
       ? ""

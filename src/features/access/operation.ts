@@ -58,11 +58,17 @@ function isAddressRange(text: string): boolean {
 export const accessSettings = {
   access: {
     flag: "access",
-    ...choice(accessKinds, "what strangers may do; it is stored (default: as stored, at first open)"),
+    ...choice(
+      accessKinds,
+      "what callers without a key may do: order (open), only see items (shop), or neither (private); the market stores this setting (default: as stored; open for a new market without --min-access)",
+    ),
   },
   minAccess: {
     flag: "min-access",
-    ...choice(accessKinds, "without --access: set this kind, unless the stored one is stricter"),
+    ...choice(
+      accessKinds,
+      "without --access: set this kind of access, unless the stored kind is stricter; `init` chooses shop",
+    ),
   },
   trustedProxies: {
     flag: "trust-proxy",

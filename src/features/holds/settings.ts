@@ -9,7 +9,7 @@ export const holdSettings = {
     ...integer(
       "SECONDS",
       [1, holdRequestLimits.ticksMax],
-      "for how long a buyer can hold units, extensions included: up to 14 days, but 900 at most for buyers' tokens, and for strangers if the market has a token (default: a day)",
+      "how long a hold can last, extensions included, up to 14 days; a buyer's token gets at most 900 seconds, and so does a caller without a key in an open market that has BAZAAR_TOKEN (default: a day)",
     ),
   },
   unitsPerHold: {
