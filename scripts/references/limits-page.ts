@@ -105,7 +105,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     [
       "parts of ended holds in memory",
       `${formatNumber(latestHoldRules.endedHoldLinesMax)}, for ${formatDays(latestHoldRules.endedHoldTicks)}`,
-      "older holds are [only on disk](../payments.md#for-how-long)",
+      "older holds are [only on disk](checkout.md#late-payments)",
     ],
   ],
   "Sales and waiting lists": [

@@ -1,7 +1,7 @@
 /** Runs the example programs of docs/own-shop.md and examples/tea-shop exactly as written, while leaders are killed. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,6 +19,7 @@ import {
   startMarket,
   temporaryDirectory,
 } from "./market.test-support.ts";
+import { linkPackages } from "./run-guide.test-support.ts";
 
 /** The time allowed for delivering all webhooks, in addition to the longest possible pause between two retries. */
 const deliveryTimeoutMs = 30_000;
@@ -59,18 +60,6 @@ function readExamples(): ReadonlyMap<string, ExampleFile> {
     examples.set(last, { text, prints: undefined });
   }
   return examples;
-}
-
-/**
- * Makes `import "bazaar"` resolve to the client's sources for programs in `folder`. A JavaScript file re-exports the
- * sources, because Node does not run TypeScript inside `node_modules`.
- */
-function linkClientPackage(folder: string): void {
-  const linked = join(folder, "node_modules/bazaar");
-  mkdirSync(linked, { recursive: true });
-  writeFileSync(join(linked, "package.json"), JSON.stringify({ type: "module", exports: "./index.js" }));
-  const source = new URL("../../src/client/index.ts", import.meta.url);
-  writeFileSync(join(linked, "index.js"), `export * from ${JSON.stringify(source)};\n`);
 }
 
 /**
@@ -130,7 +119,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
   };
   const keys = { CHECKOUT_KEY: await addKey("web"), READ_KEY: await addKey("books") };
   assert.equal((await fetch(`${url}/orders/0`)).status, 401);
-  linkClientPackage(directory);
+  linkPackages(directory);
   for (const [name, { text }] of examples)
     writeFileSync(market.file(name), text.replaceAll(localUrlPattern, url));
   const sale = readFileSync(new URL("../../examples/tea-shop/sale.mjs", import.meta.url), "utf8");

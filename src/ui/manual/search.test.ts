@@ -40,11 +40,11 @@ test("a filler word such as `after` is searched for if it is the whole query", (
 
 test("a question in everyday words finds its answer among the first three results", () => {
   for (const [query, expected] of Object.entries({
-    "how long is a cart reserved": "docs/api.md#holding-units",
+    "how long is a cart reserved": "docs/holds.md#holds",
     "restock a product": "docs/api.md#adding-and-changing-items",
     "retry after timeout duplicate order": "docs/api.md#repeating-requests-safely",
     "what do I do when the port is in use": "docs/troubleshooting.md#the-port-is-in-use",
-    "how can I cancel an order": "docs/reference/requests.md#post-ordersnumbercancel",
+    "how can I cancel an order": "docs/orders.md#cancel-an-order",
   })) {
     const best = search(query)
       .slice(0, 3)
