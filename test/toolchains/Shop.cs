@@ -35,15 +35,15 @@ var batch = (await client.PostOrdersBatchAsync("batch", null, new() { Orders = [
 Console.WriteLine($"batch: {batch.First().Data1.TotalMinor}, {batch.Last().Error.Reason}");
 
 var since = DateTimeOffset.Now.AddDays(-1);
-var recent = await client.GetOrdersAsync(null, null, null, null, null, null, since, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+var recent = await client.GetOrdersAsync(null, null, null, null, null, null, since, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
 Console.WriteLine($"orders: {recent.Data.Count}");
 
-var changes = (await client.GetChangesAsync(null, null, null, null, null, null, null, null, null, null, null)).Data;
+var changes = (await client.GetChangesAsync(null, null, null, null, null, null, null, null, null, null, null, null)).Data;
 Console.WriteLine($"{changes.Last().Kind}: {changes.Last().Order.TotalMinor}, over 32 bits: {changes.Last().Position > uint.MaxValue}");
 
 FileParameter Table(string text) => new(new MemoryStream(System.Text.Encoding.UTF8.GetBytes(text)), "table.csv", "text/csv");
 var items = Table("name,price,quantity,requires shipping\nLP,20,5,yes\n");
-var added = (await client.PostStocksImportAsync(null, null, null, null, null, null, null, null, null, null, null, items)).Data.Added;
+var added = (await client.PostStocksImportAsync(null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, items)).Data.Added;
 var record = (await client.PostOrdersAsync("record", null, new() { Name = "LP", Quantity = 1 })).Data;
 var parcels = (await client.PostToShipImportAsync(null, null, Table($"order,tracking\n{record.Number},DHL 0034\n"))).Data;
 Console.WriteLine($"items: {added}, parcels: {parcels.Shipped}");
