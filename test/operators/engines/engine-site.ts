@@ -62,7 +62,14 @@ function runningShop({ url }: Market, receiverUrl: string): RunningShop {
     }
   };
   return {
-    apply: async (change) => (await ask<{ number?: number }>(...(await requestFor(change)))).number,
+    async apply(change) {
+      const [method, path, body] = await requestFor(change);
+      let reply = await ask<{ number?: number; next?: string }>(method, path, body);
+      // An erasure takes several requests.
+      while (change.kind === "erase" && reply.next)
+        reply = await ask(method, path, { ...body, after: reply.next });
+      return reply.number;
+    },
     async read() {
       const { priceMinor, quantity } = await ask<Api["Item"]>("GET", "/mugs/Mug");
       const orders = (await ask<Api["Order"][]>("GET", "/orders?limit=1000")).reverse();
