@@ -307,7 +307,7 @@ export const api = featureApi({
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message({ ticks }, { hasToken }) {
         const why = hasToken
-          ? ` Without the market's token, holds last ${buyerHoldSecondsMax} seconds at most.`
+          ? ` Without the market's token, holds last ${buyerHoldSecondsMax} seconds at most, unless you send a key with the scope checkout or admin.`
           : "";
         return `These units can be held for ${ticks} seconds from now at most.${why}`;
       },
