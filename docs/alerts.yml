@@ -1,4 +1,4 @@
-# Alerts for Prometheus; operations.md says what to do about each.
+# Alerts for Prometheus; reference/monitoring.md says what to do about each.
 groups:
   - name: bazaar
     rules:

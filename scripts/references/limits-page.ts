@@ -176,7 +176,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   ],
   "Each front-end": [
     [
-      "[connections](../operations.md#connections)",
+      "[connections](operations.md#connections)",
       `${formatNumber(httpLimits.connections)}, or fewer under a low \`ulimit -n\``,
       "503, or closed",
     ],

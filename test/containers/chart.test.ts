@@ -1,4 +1,4 @@
-/** Tests the Helm chart in deploy/ by following docs/containers.md. */
+/** Tests the Helm chart in deploy/ by following docs/reference/containers.md. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";

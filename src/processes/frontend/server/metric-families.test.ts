@@ -30,8 +30,8 @@ test("the BazaarDiskHangs alert fires without delay when a log write has been pe
   assert.equal(metricFamilies.bazaar_log_write_pending_seconds.type, "gauge");
 });
 
-test("docs/operations.md explains exactly the alerts that exist", () => {
-  const page = readFileSync(new URL("../../../../docs/operations.md", import.meta.url), "utf8");
+test("docs/reference/monitoring.md explains exactly the alerts that exist", () => {
+  const page = readFileSync(new URL("../../../../docs/reference/monitoring.md", import.meta.url), "utf8");
   const [, section = ""] = page.split("\n## Alerts\n");
   const [table = ""] = section.split("\n## ");
   const explained = Array.from(table.matchAll(/^\| ([A-Z]\w+) \|/gm), ([, name]) => `Bazaar${name}`);

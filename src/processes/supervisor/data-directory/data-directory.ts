@@ -249,7 +249,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
         : `Start this market with ${engineFlagOf(parsed.file)}${isExternalEngine(engine) ? "://HOST (or --join, if this host joined it)" : ` and without ${requested.engine === "course" ? "--protocol" : "--join"}`}, or create a new one with another --data DIR.`,
       ...(engine === "embedded" && isExternalEngine(requested.engine ?? engine)
-        ? ["To keep its log in etcd or PostgreSQL, restore it with --log: see docs/several-machines.md."]
+        ? ["To keep its log in etcd or PostgreSQL, restore it with --log: see docs/reference/hosts.md."]
         : []),
     );
   }
