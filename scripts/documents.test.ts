@@ -68,7 +68,7 @@ test("the npm package leaves out the secrets that an operator keeps beside the c
 
 test("only the pages about the source code link to files that the npm package lacks", () => {
   const aboutCode =
-    /^(README|ARCHITECTURE|CONTRIBUTING|docs\/(design\/.*|course\/(tour|published-protocol)|published-systems|upgrade))\.md$/;
+    /^(README|ARCHITECTURE|CONTRIBUTING|docs\/(design\/.*|course\/(tour|published-protocol)|published-systems))\.md$/;
   assert.deepEqual(
     links.filter(({ page, address }) => !aboutCode.test(page) && !isPacked(address)),
     [],
