@@ -3,16 +3,19 @@
 export interface BuyerTokenOptions {
   /** The secret of an API key with the scope `checkout`. It begins with `bzk_`. */
   readonly secret: string;
-  /** Your id for the buyer: 1 to 128 characters in Unicode's form NFC. It becomes the `customer` of their holds. */
+  /** Your id for the buyer, with 1 to 128 characters in Unicode's form NFC. It becomes the `customer` of their holds. */
   readonly customer: string;
-  /** How many seconds the token is valid; default 3,600, at most a day. */
+  /** How many seconds the token is valid. The default is 3,600, and the maximum is a day. */
   readonly expiresIn?: number;
 }
 
 const tokenLifetimeSecondsMax = 86_400;
 const customerCharactersMax = 128;
 
-/** Signs the token locally, without a request. Rejects with a `TypeError` if an option is not as described. */
+/**
+ * Sign a token with which a buyer's browser can call the market. The function sends no request. It rejects with a
+ * `TypeError` if an option is invalid.
+ */
 export async function signBuyerToken({
   secret,
   customer,
@@ -43,11 +46,10 @@ export async function signBuyerToken({
 
 /** A JWT with HS256, in the compact form of RFC 7515, section 7.1. */
 async function signJwt(secret: string, keyId: string, claims: object): Promise<string> {
-  // Prefer Node's built-in modules to the globals `crypto.subtle` and `TextEncoder`, which are missing in tests that
-  // run under jsdom.
-  const { subtle } = globalThis.process?.getBuiltinModule?.("node:crypto") ?? crypto;
-  const { TextEncoder } = globalThis.process?.getBuiltinModule?.("node:util") ?? globalThis;
-  const utf8 = new TextEncoder();
+  // Ask Node only for a global that is missing, as both are under jsdom. In Next.js's edge runtime,
+  // `getBuiltinModule` exists, but throws.
+  const subtle = globalThis.crypto?.subtle ?? process.getBuiltinModule("node:crypto").subtle;
+  const utf8 = new (globalThis.TextEncoder ?? process.getBuiltinModule("node:util").TextEncoder)();
   const content = [{ alg: "HS256", kid: keyId }, claims]
     .map((part) => base64url(utf8.encode(JSON.stringify(part))))
     .join(".");

@@ -22,6 +22,15 @@ test("`signBuyerToken` makes a JWT that names the API key and the customer, and 
   assert.equal(signature, createHmac("sha256", secret).update(`${head}.${claims}`).digest("base64url"));
 });
 
+test("`signBuyerToken` makes the same token in a runtime that throws when asked for a module of Node", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"] });
+  const expected = await signBuyerToken({ secret, customer: "ada" });
+  t.mock.method(process, "getBuiltinModule", () => {
+    throw new Error("not supported in the edge runtime");
+  });
+  assert.equal(await signBuyerToken({ secret, customer: "ada" }), expected);
+});
+
 test("`signBuyerToken` throws for a secret, customer or lifetime that the market would refuse", async () => {
   const wrong = {
     secret: ["operator's token", "bzk_17_a\n", undefined],
