@@ -7,11 +7,11 @@
  * effect.
  *
  * The client uses the paths under `/api`, which work even if the server also imitates a published system.
- * docs/access.md says which API key or token each call needs. No file of the client imports a module of Node, so it
- * also runs in a browser.
+ * docs/reference/requests.md says who may call each route. No file of the client imports a module of Node, so it also
+ * runs in a browser.
  *
  * This file lists the calls, each with its route. replies.ts parses their replies, and calls that need more logic have
- * their own files.
+ * their own files. `npm run references` copies the methods' comments to docs/reference/client.md.
  */
 import { isBatchWhole, unexpected } from "./answers.ts";
 import { importItems, importParcels } from "./import-items.ts";
@@ -41,41 +41,49 @@ export class BazaarClient {
     this.#itemPath = new ItemPath(this.#api, options.resource);
   }
 
-  /** Counts of requests and retries so far. */
+  /** The numbers of requests and retries that this client has sent. */
   get counters(): Readonly<T.ClientCounters> {
     return this.#api.sender.counters;
   }
 
-  /** The highest log position in any reply so far. Reads with `session` consistency never show an older state. */
+  /**
+   * The highest position in the market's log that any reply to this client has shown. Reads with `session` consistency
+   * never show an older state.
+   */
   get position(): number {
     return this.#api.position;
   }
 
   /**
-   * The URL path of the market's items, such as `stocks`, or `-/items` for a caller who may not read `/cluster`. The
-   * client asks the service only once.
+   * Find the URL path of the market's items, such as `items` or `stocks`. A caller who may not read `/cluster` gets
+   * `-/items`. The client asks the market only once.
    */
   resource(): Promise<string> {
     return this.#itemPath.find();
   }
 
+  /** Find an item by its name, by its id, or by `{ sku }`. See `GET /items/{name}`. */
   async item(name: T.ItemName): Promise<T.ItemResult> {
     if (typeof name === "object") return reply.onlyItem(await this.#itemPath.read("", { sku: name.sku }));
     return reply.item(await this.#itemPath.read(`/${encodeURIComponent(name)}`));
   }
 
-  /** One page of items, sorted by id. */
+  /** Read one page of items, sorted by id. See `GET /items`. */
   async items(filter: T.ItemFilter & { readonly after?: string } = {}): Promise<T.ItemsPage> {
     return reply.items(await this.#itemPath.read("", { ...filter }));
   }
 
-  /** All items. Pages are fetched as the caller iterates, so later pages may show a newer state. */
+  /**
+   * Iterate over all items. Pages are fetched as the caller iterates, so later pages may show a newer state.
+   * See `GET /items`.
+   */
   eachItem(filter: T.ItemFilter = {}): AsyncIterable<T.Item> {
     return eachRow("items", (after) =>
       this.items({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
     );
   }
 
+  /** Read all pages of items into one array. See `GET /items`. */
   async allItems(filter: T.ItemFilter = {}): Promise<T.Item[]> {
     const all: T.Item[] = [];
     for await (const item of this.eachItem(filter)) all.push(item);
@@ -83,15 +91,15 @@ export class BazaarClient {
   }
 
   /**
-   * Streams the available and held units of an item, or of a product's variants: the current numbers first, and then
+   * Stream the available and held units of an item, or of a product's variants: the current numbers first, and then
    * after each change, at most a few times a second (docs/live-stock.md). The iteration never ends by itself. After the
-   * first update, the client reconnects through any outage.
+   * first update, the client reconnects through any outage. See `GET /live`.
    */
   liveStock(of: S.LiveSubject, options: S.Lasting = {}): AsyncGenerator<S.LiveStock, never, undefined> {
     return followStock(this.#api, of, options);
   }
 
-  /** Add an item. Requires the scope `stock`. */
+  /** Add an item. See `POST /items`. */
   async addItem(
     item: T.NewItem | T.NewItemWithoutQuantity,
     key = this.#api.newKey(),
@@ -100,8 +108,8 @@ export class BazaarClient {
   }
 
   /**
-   * Change an item's price, texts, terms of sale, product or bundle components, or its stock at a location. Requires
-   * the scope `stock`.
+   * Change an item's price, texts, terms of sale, product or bundle components, or its stock at a location.
+   * See `PATCH /items/{name}`.
    */
   async changeItem(
     nameOrId: string | number,
@@ -112,11 +120,12 @@ export class BazaarClient {
     return await this.#api.change("PATCH", path, change, key, reply.changedItem);
   }
 
+  /** Read the settings that new items get by default. See `GET /item-defaults`. */
   async itemDefaults(): Promise<O.ItemDefaults> {
     return reply.itemDefaults(await this.#api.readCurrent("/-/item-defaults"));
   }
 
-  /** Change the defaults for new items. Existing items are unaffected. Requires the scope `stock`. */
+  /** Change the defaults for new items. Existing items are unaffected. See `PATCH /item-defaults`. */
   async changeItemDefaults(
     defaults: O.ItemDefaultsChange,
     key = this.#api.newKey(),
@@ -126,13 +135,16 @@ export class BazaarClient {
 
   /**
    * Read the terms of sale (limits and sale dates) that a product's variants share. `items({ product })` lists the
-   * variants.
+   * variants. See `GET /product-groups/{name}`.
    */
   async product(name: string): Promise<T.ProductResult> {
     return reply.product(await this.#api.readCurrent(productPath(name)));
   }
 
-  /** Rename a product, or set limits, sale dates or retirement for all its variants together. Requires the scope `stock`. */
+  /**
+   * Rename a product, or set limits, sale dates or retirement for all its variants together.
+   * See `PATCH /product-groups/{name}`.
+   */
   async changeProduct(
     name: string,
     change: T.ProductChange,
@@ -141,22 +153,24 @@ export class BazaarClient {
     return await this.#api.change("PATCH", productPath(name), change, key, reply.changedProduct);
   }
 
-  /** All stock locations, oldest first. */
+  /** List the stock locations, the oldest first. See `GET /locations`. */
   async locations(): Promise<T.StockLocation[]> {
     return reply.locations(await this.#api.get("/-/locations"));
   }
 
-  /** Add a location, which cannot be changed or removed later. Requires the scope `stock`. */
+  /** Add a location, which cannot be changed or removed later. See `POST /locations`. */
   async addLocation(location: T.NewLocation, key = this.#api.newKey()): Promise<T.LocationResult> {
     return await this.#api.change("POST", "/-/locations", location, key, reply.addedLocation);
   }
 
-  /** Move available units to another location, atomically for all lines. Requires the scope `stock`. */
+  /** Move available units to another location, atomically for all lines. See `POST /transfers`. */
   async transfer(wish: T.TransferWish, key = this.#api.newKey()): Promise<T.TransferResult> {
     return await this.#api.change("POST", "/-/transfers", wish, key, reply.transferredTransfer);
   }
 
-  /** Place an order. Pass the idempotency key `key` only to repeat an order that failed with `outcome-unknown`. */
+  /**
+   * Place an order. To repeat an order whose outcome is unknown, pass its idempotency key as `key`. See `POST /orders`.
+   */
   async order(wish: T.OrderWish, key = this.#api.newKey()): Promise<T.OrderResult> {
     return await this.#api.change("POST", "/orders", wish, key, reply.placed);
   }
@@ -164,12 +178,16 @@ export class BazaarClient {
   /**
    * Place many orders under one idempotency key. Each is placed or refused individually, and the client resends the
    * batch until all have a result. The result `refused` means that the whole batch was refused.
+   * See `POST /orders/batch`.
    */
   async batch(orders: readonly T.OrderWish[], key = this.#api.newKey()): Promise<T.BatchResult> {
     return await this.#api.change("POST", "/orders/batch", { orders }, key, reply.batch, isBatchWhole);
   }
 
-  /** Cancel an order, which returns its items to the stock unless `restock` is false. Requires the scope `checkout`. */
+  /**
+   * Cancel an order, which returns its items to the stock unless `restock` is false.
+   * See `POST /orders/{number}/cancel`.
+   */
   cancelOrder(number: number, cancellation: T.Cancellation, key?: string): Promise<T.CancelResult>;
   cancelOrder(number: number, key?: string): Promise<T.CancelResult>;
   async cancelOrder(
@@ -182,13 +200,14 @@ export class BazaarClient {
     return await this.#api.changeOrDryRun(`/orders/${number}/cancel`, body, key, reply.cancelledOrder);
   }
 
-  /** Record that the customer returned some units of an order. Requires the scope `checkout`. */
+  /** Record that the customer returned some units of an order. See `POST /orders/{number}/return`. */
   async returnUnits(number: number, wish: T.ReturnWish, key = this.#api.newKey()): Promise<T.ReturnResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
   /**
-   * Record that units of an order were shipped, by default all that are still unshipped. Requires the scope `checkout`.
+   * Record that units of an order were shipped, by default all that are still unshipped.
+   * See `POST /orders/{number}/fulfillments`.
    */
   async fulfillOrder(
     number: number,
@@ -198,7 +217,7 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/fulfillments`, wish, key, reply.fulfilledOrder);
   }
 
-  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout`. */
+  /** Undo a fulfillment that was recorded by mistake. See `POST /orders/{number}/fulfillments/cancel`. */
   async cancelFulfillment(
     number: number,
     which: O.FulfillmentCancellation,
@@ -213,7 +232,9 @@ export class BazaarClient {
     );
   }
 
-  /** Correct a fulfilment's tracking text, or remove it with `null`. Requires the scope `checkout`. */
+  /**
+   * Correct a fulfillment's tracking text, or remove it with `null`. See `POST /orders/{number}/fulfillments/tracking`.
+   */
   async changeTracking(
     number: number,
     change: O.TrackingChange,
@@ -224,8 +245,8 @@ export class BazaarClient {
   }
 
   /**
-   * One page of the orders that have units to ship, the oldest first. With `location`, it has only the parts to pick
-   * there, and each order's `parcel` can be passed to `shipParcel`. Requires the scope `read` or `fulfill`.
+   * Read one page of the orders that have units to ship, the oldest first. With `location`, the page shows only the
+   * units to ship from that location. You can then pass each order's `parcel` to `shipParcel`. See `GET /to-ship`.
    */
   async ordersToShip(
     page: { readonly after?: string; readonly limit?: number; readonly location?: string } = {},
@@ -234,8 +255,8 @@ export class BazaarClient {
   }
 
   /**
-   * Works like `fulfillOrder`, but needs only the scope `fulfill`, because the order in the reply shows no prices or
-   * other amounts.
+   * This works like `fulfillOrder`, but needs only the scope `fulfill`, because the order in the reply shows no prices
+   * or other amounts. See `POST /to-ship/{number}/fulfillments`.
    */
   async shipParcel(
     number: number,
@@ -247,8 +268,8 @@ export class BazaarClient {
   }
 
   /**
-   * Works like `cancelFulfillment`, but needs only the scope `fulfill`, because the order in the reply shows no prices
-   * or other amounts.
+   * This works like `cancelFulfillment`, but needs only the scope `fulfill`, because the order in the reply shows no
+   * prices or other amounts. See `POST /to-ship/{number}/fulfillments/cancel`.
    */
   async cancelParcel(
     number: number,
@@ -260,8 +281,8 @@ export class BazaarClient {
   }
 
   /**
-   * Works like `changeTracking`, but needs only the scope `fulfill`, because the order in the reply shows no prices or
-   * other amounts.
+   * This works like `changeTracking`, but needs only the scope `fulfill`, because the order in the reply shows no
+   * prices or other amounts. See `POST /to-ship/{number}/fulfillments/tracking`.
    */
   async changeParcelTracking(
     number: number,
@@ -273,19 +294,22 @@ export class BazaarClient {
   }
 
   /**
-   * Record the parcels listed in a spreadsheet (docs/shipping.md). The call is idempotent. Requires the scope
-   * `checkout` or `fulfill`.
+   * Record the parcels listed in a spreadsheet (docs/shipping.md). The call is idempotent. See `POST /to-ship/import`.
    */
   async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
     return await importParcels(this.#api, file, dryRun);
   }
 
-  /** Record a refund for which no goods are returned. Bazaar itself moves no money. Requires the scope `checkout`. */
+  /**
+   * Record a refund for which no goods are returned. Bazaar itself moves no money. See `POST /orders/{number}/refunds`.
+   */
   async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
     return await this.#api.changeOrDryRun(`/orders/${number}/refunds`, wish, key, reply.refundedOrder);
   }
 
-  /** Replace a wrong refund by the right one. The stock does not change. Requires the scope `checkout`. */
+  /**
+   * Replace a wrong refund by the right one. The stock does not change. See `POST /orders/{number}/refunds/correct`.
+   */
   async correctRefund(
     number: number,
     right: O.RefundCorrection,
@@ -299,12 +323,18 @@ export class BazaarClient {
     );
   }
 
-  /** What the payment provider should hold for an order and its exchanges. Requires the scope `read` or `checkout`. */
+  /**
+   * Read how much money the payment provider should hold for an order and its exchanges, which together are called a
+   * purchase. See `GET /orders/{number}/purchase`.
+   */
   async purchase(number: number): Promise<O.PurchaseResult> {
     return reply.purchase(await this.#api.readCurrent(`/orders/${number}/purchase`));
   }
 
-  /** Refund what the provider holds in excess for an order's `purchase` (docs/payouts.md). If it throws, call it again. */
+  /**
+   * Pay out the refunds that are due for an order and its exchanges, through your payment provider (docs/payouts.md).
+   * If the call throws, repeat it. See `GET /orders/{number}/purchase`.
+   */
   async payOut(number: number, provider: PaymentProvider, { record }: O.PayoutOptions = {}): Promise<Payout> {
     const send = (outcome: O.PayoutOutcome): Promise<O.OrderChangeResult> =>
       this.#api.change(
@@ -325,12 +355,18 @@ export class BazaarClient {
     return runPayouts(this.#api, this, (order) => this.payOut(order, provider, { record: true }), options);
   }
 
-  /** One page of the purchases whose money needs staff, the newest first. Requires the scope `read`. */
+  /**
+   * Read one page of the purchases whose payments or refunds need the staff's attention, the newest first.
+   * See `GET /purchases`.
+   */
   async purchasesInNeed(filter: O.PurchaseFilter = {}): Promise<O.PurchasesPage> {
     return reply.purchases(await this.#api.readCurrent("/purchases", { ...filter }));
   }
 
-  /** Say or correct how an order, or an exchange's difference, was paid. Requires the scope `checkout`. */
+  /**
+   * Record or correct how the buyer paid for an order, or paid the price difference of an exchange.
+   * See `POST /orders/{number}/payment`.
+   */
   async setPayment(
     number: number,
     payment: O.PaymentChange,
@@ -339,7 +375,10 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/payment`, payment, key, reply.changedOrder);
   }
 
-  /** Record that nothing is owed for an order's purchase. `payOut` never pays for it again. Requires the scope `checkout`. */
+  /**
+   * Record that nobody owes anything for an order and its exchanges. After that, `payOut` never pays a refund for them.
+   * See `POST /orders/{number}/purchase/settle`.
+   */
   async settleByHand(
     number: number,
     seen: O.SettlementByHand,
@@ -348,7 +387,10 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
   }
 
-  /** Withdraw a refund, which can leave a debt. Prefer `correctRefund`. Requires the scope `checkout`. */
+  /**
+   * Withdraw a recorded refund. This can leave a debt (docs/reference/reversals.md), so prefer `correctRefund`.
+   * See `POST /orders/{number}/refunds/reverse`.
+   */
   async reverseRefund(
     number: number,
     which: O.RefundReversal,
@@ -363,7 +405,7 @@ export class BazaarClient {
     );
   }
 
-  /** Change the metadata of an order. Requires the scope `checkout`. */
+  /** Change the metadata of an order. See `PATCH /orders/{number}`. */
   async changeOrder(
     number: number,
     change: O.OrderChange,
@@ -373,29 +415,29 @@ export class BazaarClient {
   }
 
   /**
-   * Atomically return units of an order and order other units instead. The result has the new order. Requires the scope
-   * `checkout`.
+   * Atomically return units of an order and order other units instead. The result has the new order.
+   * See `POST /orders/{number}/exchange`.
    */
   async exchange(number: number, wish: O.ExchangeWish, key = this.#api.newKey()): Promise<T.OrderResult> {
     return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
   }
 
   /**
-   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, is released or expires. Holds made
-   * with a buyer's token last at most 15 minutes. So do anonymous holds, if the market has an API token.
+   * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, is released or expires.
+   * See `POST /holds`.
    */
   async hold(wish: T.HoldWish, key = this.#api.newKey()): Promise<T.HoldResult> {
     return await this.#api.change("POST", "/holds", wish, key, reply.held);
   }
 
-  /** Make a hold last for at least `expiresIn` seconds from now. */
+  /** Make a hold last for at least `expiresIn` seconds from now. See `PATCH /holds/{id}`. */
   async extendHold(id: string, expiresIn: number, key = this.#api.newKey()): Promise<T.HoldResult> {
     return await this.#api.change("PATCH", holdPath(id), { expiresIn }, key, reply.held);
   }
 
   /**
    * Replace the lines of a hold, or change its metadata. Units that stay in the hold keep their price. If the change is
-   * refused, the hold is unchanged.
+   * refused, the hold is unchanged. See `PATCH /holds/{id}`.
    */
   async changeHold(
     id: string,
@@ -407,7 +449,7 @@ export class BazaarClient {
 
   /**
    * Turn a hold into an order, at the prices of the hold. If the hold's lines have been changed, `confirmation` must
-   * include the hold's `version`.
+   * include the hold's `version`. See `POST /holds/{id}/confirm`.
    */
   async confirmHold(
     id: string,
@@ -420,7 +462,7 @@ export class BazaarClient {
   /**
    * Call this from the payment provider's callback. It confirms the hold, even one that has expired or was released,
    * and says whether the payment became an order or must be refunded. Repeating the call gives the same outcome, with
-   * any idempotency key. If it throws, do not refund.
+   * any idempotency key. If it throws, do not refund. See `POST /holds/{id}/confirm`.
    */
   async settlePayment(
     holdId: string,
@@ -430,50 +472,47 @@ export class BazaarClient {
     return await settlePayment(this.#api, holdPath(holdId), payment, key);
   }
 
-  /** Return the units of a hold to the stock. */
+  /** Return the units of a hold to the stock. See `DELETE /holds/{id}`. */
   async releaseHold(id: string, key = this.#api.newKey()): Promise<T.ReleaseResult> {
     return await this.#api.change("DELETE", holdPath(id), undefined, key, reply.releasedHold);
   }
 
   /**
    * Release the holds that match `which`, oldest first. One call stops after 2,000 hold lines, or after withdrawing one
-   * waiting-list offer. Requires the scope `checkout`.
+   * waiting-list offer. See `POST /holds/release`.
    */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
   }
 
-  /**
-   * One page of active holds, the oldest first. Requires the scope `read` or `checkout`. A buyer gets only their own
-   * holds.
-   */
+  /** Read one page of active holds, the oldest first. A buyer gets only their own holds. See `GET /holds`. */
   async holds(filter: T.HoldFilter & { readonly after?: string } = {}): Promise<T.HoldsPage> {
     return reply.holds(await this.#api.readCurrent("/holds", { ...filter }));
   }
 
-  /** All active holds. Pages are fetched as the caller iterates, so later pages may show a newer state. */
+  /**
+   * Iterate over all active holds. Pages are fetched as the caller iterates, so later pages may show a newer state.
+   * See `GET /holds`.
+   */
   eachHold(filter: T.HoldFilter = {}): AsyncIterable<T.Hold> {
     return eachRow("holds", (after) =>
       this.holds({ limit: pageMax, ...filter, ...(after !== undefined && { after }) }),
     );
   }
 
-  /** Finds a hold by its id, even one that has ended. Older versions of the service delete ended holds after a day. */
+  /** Find a hold by its id, even if the hold has ended. See `GET /holds/{id}`. */
   async holdById(id: string): Promise<T.HoldQueryResult> {
     return reply.hold(await this.#api.read(holdPath(id)));
   }
 
-  /**
-   * Create a sale, which puts items behind a waiting room (docs/waiting-room.md). Creating, pausing, resuming and
-   * ending a sale require the scope `stock`.
-   */
+  /** Create a sale, which puts items behind a waiting room (docs/waiting-room.md). See `POST /sales`. */
   async addSale(sale: S.NewSale, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
   }
 
   /**
    * Change how fast a sale admits buyers, or move its opening time if it has not opened yet. Buyers keep their places
-   * in the queue.
+   * in the queue. See `PATCH /sales/{name}`.
    */
   async changeSale(
     name: string,
@@ -483,7 +522,7 @@ export class BazaarClient {
     return await this.#api.change("PATCH", salePath(name), change, key, reply.changedSale);
   }
 
-  /** Let a customer skip the queue of a sale that has `presale` set. Requires the scope `checkout`. */
+  /** Let a customer skip the queue of a sale that has `presale` set. See `POST /sales/{name}/admissions`. */
   async issueAdmission(sale: string, customer: string, key = this.#api.newKey()): Promise<S.AdmissionResult> {
     return await this.#api.change(
       "POST",
@@ -494,48 +533,51 @@ export class BazaarClient {
     );
   }
 
-  /** Pause a sale, so that it admits no further buyers. Buyers who are already admitted can still buy. */
+  /**
+   * Pause a sale, so that it admits no further buyers. Buyers who are already admitted can still buy.
+   * See `POST /sales/{name}/pause`.
+   */
   async pauseSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/pause`, undefined, key, reply.changedSale);
   }
 
+  /** Let a paused sale admit buyers again. See `POST /sales/{name}/resume`. */
   async resumeSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/resume`, undefined, key, reply.changedSale);
   }
 
-  /** End a sale. Its items can then be bought without a waiting-room ticket. */
+  /** End a sale. Its items can then be bought without a waiting-room ticket. See `POST /sales/{name}/end`. */
   async endSale(name: string, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", `${salePath(name)}/end`, undefined, key, reply.changedSale);
   }
 
+  /** List the sales, each with the state of its queue. See `GET /sales`. */
   async sales(): Promise<S.SaleState[]> {
     return reply.sales(await this.#api.get("/-/sales"));
   }
 
-  /**
-   * Lists likely misconfigurations of running sales and bundles. `item` is an item's id. Requires the scope `read` or
-   * `stock`.
-   */
+  /** List likely misconfigurations of running sales and bundles. `item` is an item's id. See `GET /sale-warnings`. */
   async saleWarnings(filter: { readonly item?: number } = {}): Promise<S.SaleWarning[]> {
     return reply.saleWarnings(await this.#api.readCurrent("/-/sale-warnings", { ...filter }));
   }
 
+  /** Find a sale by its name. See `GET /sales/{name}`. */
   async sale(name: string): Promise<S.SaleResult> {
     return reply.sale(await this.#api.get(salePath(name)));
   }
 
   /**
    * Join the queue of a sale. If the request has a `ticket` from an earlier call, return that ticket's current place in
-   * the queue instead.
+   * the queue instead. See `POST /sales/{name}/queue`.
    */
   async queue(sale: string, request: S.QueueRequest = {}): Promise<S.QueueResult> {
     return await askQueue(this.#api, sale, request);
   }
 
   /**
-   * Poll a sale's queue at the interval that the service requests, until the buyer is admitted or the sale is sold out.
+   * Poll a sale's queue at the interval that the market requests, until the buyer is admitted or the sale is sold out.
    * A buyer who misses their admission rejoins at the end of the queue. Once the call has a ticket, it has no deadline
-   * and survives any outage.
+   * and survives any outage. See `POST /sales/{name}/queue`.
    */
   async waitInQueue(sale: string, options: S.WaitOptions = {}): Promise<S.WaitResult> {
     return await waitInQueue(this.#api, sale, options);
@@ -543,18 +585,21 @@ export class BazaarClient {
 
   /**
    * Join the waiting list for an item that is sold out (docs/waiting-lists.md). Units that become available are offered
-   * as a hold, which has the same id as the waiting-list entry.
+   * as a hold, which has the same id as the waiting-list entry. See `POST /waiting-list`.
    */
   async joinWaitingList(wish: S.WaitingListWish, key = this.#api.newKey()): Promise<S.JoinResult> {
     return await this.#api.change("POST", "/-/waiting-list", wish, key, reply.joinedEntry);
   }
 
-  /** Remove a waiting-list entry that has no offer yet. To decline an offer, use `releaseHold`. */
+  /**
+   * Remove a waiting-list entry that has no offer yet. To decline an offer, use `releaseHold`.
+   * See `DELETE /waiting-list/{id}`.
+   */
   async leaveWaitingList(id: string, key = this.#api.newKey()): Promise<S.LeaveResult> {
     return await this.#api.change("DELETE", waitingListEntryPath(id), undefined, key, reply.leftEntry);
   }
 
-  /** Remove up to 1,000 matching waiting-list entries. Requires the scope `checkout`. */
+  /** Remove up to 1,000 matching waiting-list entries. See `POST /waiting-list/remove`. */
   async removeWaitingListEntries(
     which: S.WaitingListRemoval,
     key = this.#api.newKey(),
@@ -562,20 +607,28 @@ export class BazaarClient {
     return await this.#api.change("POST", "/-/waiting-list/remove", which, key, reply.removedEntries);
   }
 
-  /** Pause or resume the offers of all waiting lists. Requires the scope `stock`. */
+  /** Pause or resume the offers of all waiting lists. See `PATCH /waiting-list/offers`. */
   async setOffers(state: S.OfferState, key = this.#api.newKey()): Promise<S.OfferStateResult> {
     return await this.#api.change("PATCH", "/-/waiting-list/offers", state, key, reply.changedOffers);
   }
 
+  /** Read whether the offers of the waiting lists are paused. See `GET /waiting-list/offers`. */
   async offerState(): Promise<S.OfferState> {
     return reply.offerState(await this.#api.readCurrent("/-/waiting-list/offers"));
   }
 
+  /**
+   * Find a waiting-list entry by its id. If the customer has been offered units, the result has the hold that reserves
+   * them. See `GET /waiting-list/{id}`.
+   */
   async waitingListEntry(id: string): Promise<S.WaitingListEntryResult> {
     return reply.entryOrOffer(await this.#api.readCurrent(waitingListEntryPath(id)));
   }
 
-  /** One page of the waiting-list entries that still wait, the oldest first. A buyer gets only their own entries. */
+  /**
+   * Read one page of the waiting-list entries that still wait, the oldest first. A buyer gets only their own entries.
+   * See `GET /waiting-list`.
+   */
   async waitingList(
     filter: S.WaitingListFilter & { readonly after?: string } = {},
   ): Promise<S.WaitingListPage> {
@@ -583,8 +636,8 @@ export class BazaarClient {
   }
 
   /**
-   * All waiting-list entries that still wait. Pages are fetched as the caller iterates, so later pages may show a newer
-   * state.
+   * Iterate over all waiting-list entries that still wait. Pages are fetched as the caller iterates, so later pages may
+   * show a newer state. See `GET /waiting-list`.
    */
   eachWaitingListEntry(filter: S.WaitingListFilter = {}): AsyncIterable<T.WaitingListEntry> {
     return eachRow("entries", (after) =>
@@ -593,33 +646,33 @@ export class BazaarClient {
   }
 
   /**
-   * Find an order by its number. If the service is protected by a token, the order's customer and reference are shown
-   * only with that token or with the order's `secret`.
+   * Find an order by its number. The order's `secret` matters in an `open` market that has `BAZAAR_TOKEN`. There, it
+   * lets a caller without a token see the order's customer and reference. See `GET /orders/{number}`.
    */
   async orderByNumber(number: number, secret?: string): Promise<T.OrderQueryResult> {
     const headers = secret === undefined ? {} : { "order-secret": secret };
     return reply.order(await this.#api.read(`/orders/${number}`, {}, headers));
   }
 
-  /** What has happened to an order, and who did it. Requires the scope `read` or `checkout`. */
+  /** List what has happened to an order, and who did it. See `GET /orders/{number}/history`. */
   async orderHistory(number: number): Promise<T.OrderHistoryResult> {
     return reply.orderHistory(await this.#api.readCurrent(`/orders/${number}/history`));
   }
 
-  /** Revenue, orders and units in a date range, and the best sellers (docs/reports.md). Requires the scope `read`. */
+  /** Read the revenue, orders, units and best sellers of a date range (docs/reports.md). See `GET /reports/sales`. */
   async salesReport(filter: S.SalesReportFilter = {}): Promise<S.SalesReport> {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
 
-  /**
-   * One page of orders, the newest first. Requires the scope `read`, or `checkout` with a `customer` filter. A buyer
-   * gets only their own orders.
-   */
+  /** Read one page of orders, the newest first. A buyer gets only their own orders. See `GET /orders`. */
   async orders(filter: T.OrderFilter = {}): Promise<T.OrdersPage> {
     return reply.orders(await this.#api.read("/orders", { ...filter }));
   }
 
-  /** The orders, or their payments, taxes or lines to ship, as the text of a CSV file. Requires the scope `read`. */
+  /**
+   * Export the orders as the text of a CSV file. With `options`, you can export their payments, taxes or unshipped
+   * lines instead. See `GET /orders`.
+   */
   async exportOrders(options: T.OrderExport = {}): Promise<string> {
     const { answer } = await this.#api.get(
       "/orders",
@@ -630,7 +683,10 @@ export class BazaarClient {
     return answer.body;
   }
 
-  /** All orders, the newest first. Pages are fetched as the caller iterates, so later pages may show a newer state. */
+  /**
+   * Iterate over all orders, the newest first. Pages are fetched as the caller iterates, so later pages may show a
+   * newer state. See `GET /orders`.
+   */
   eachOrder(filter: T.OrderFilter = {}): AsyncIterable<T.Order> {
     return eachRow("orders", (before) =>
       this.orders({ limit: pageMax, ...filter, ...(before !== undefined && { before }) }),
@@ -638,8 +694,8 @@ export class BazaarClient {
   }
 
   /**
-   * Erase a customer's name, references and metadata from their orders and holds. Requires the scope `admin`. The call
-   * is safe to repeat. For a purchase that names no customer, as after an earlier erasure, give its order or its hold.
+   * Erase a customer's name, references and metadata from their orders and holds. The call is safe to repeat. To erase
+   * an order or a hold that has no customer, pass `{ order }` or `{ hold }`. See `POST /customers/forget`.
    */
   async forgetCustomer(
     customer: string | { readonly order: number } | { readonly hold: string },
@@ -670,7 +726,7 @@ export class BazaarClient {
     }
   }
 
-  /** One page of the change feed, the oldest change first. Requires the scope `read`. */
+  /** Read one page of the change feed, the oldest change first. See `GET /changes`. */
   async changes(filter: T.ChangeFilter = {}): Promise<T.ChangesPage> {
     // Reads of the change feed are always linearizable: the service refuses any other consistency.
     const delayMs = 1_000 * (filter.wait ?? 0);
@@ -678,9 +734,9 @@ export class BazaarClient {
   }
 
   /**
-   * Follows the change feed, including future changes, so the iteration never ends by itself. It throws if a page
-   * cannot be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`; this
-   * also skips any other changes at the same position.
+   * Follow the change feed, including future changes, so the iteration never ends by itself. It throws if a page cannot
+   * be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`; this also
+   * skips any other changes at the same position. See `GET /changes`.
    */
   async *eachChange(filter: Omit<T.ChangeFilter, "wait"> = {}): AsyncGenerator<T.Change, never, undefined> {
     let { after = 0 } = filter;
@@ -693,40 +749,47 @@ export class BazaarClient {
 
   /**
    * Add a webhook, which sends every further change to a URL (docs/webhooks.md). The `secret` that signs its requests
-   * is returned only by this call. All calls about webhooks require the scope `admin`.
+   * is returned only by this call. See `POST /webhooks`.
    */
   async addWebhook(webhook: string | T.NewWebhook, key = this.#api.newKey()): Promise<T.WebhookSecretResult> {
     const body = typeof webhook === "string" ? { url: webhook } : webhook;
     return await this.#api.change("POST", "/webhooks", body, key, reply.webhookWithSecret);
   }
 
-  /** Change a webhook's URL. It keeps its secret and its undelivered changes. */
+  /** Change a webhook's URL. It keeps its secret and its undelivered changes. See `PATCH /webhooks/{id}`. */
   async moveWebhook(id: number, url: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("PATCH", `/webhooks/${id}`, { url }, key, reply.changedWebhook);
   }
 
+  /** Remove a webhook, so that it sends no further changes. See `DELETE /webhooks/{id}`. */
   async removeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("DELETE", `/webhooks/${id}`, undefined, key, reply.changedWebhook);
   }
 
-  /** Make a webhook retry delivery now, beginning with the first change that its receiver has not acknowledged. */
+  /**
+   * Make a webhook retry delivery now, beginning with the first change that its receiver has not acknowledged.
+   * See `POST /webhooks/{id}/resume`.
+   */
   async resumeWebhook(id: number, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/resume`, undefined, key, reply.changedWebhook);
   }
 
-  /** Send one of a webhook's `failing` changes again now. */
+  /** Send one of a webhook's `failing` changes again now. See `POST /webhooks/{id}/retry`. */
   async retryDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/retry`, { change }, key, reply.changedWebhook);
   }
 
-  /** Give up one of a webhook's `failing` changes, so that those behind it are sent. */
+  /**
+   * Give up one of a webhook's `failing` changes, so that the changes that wait for it are sent.
+   * See `POST /webhooks/{id}/skip`.
+   */
   async skipDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {
     return await this.#api.change("POST", `/webhooks/${id}/skip`, { change }, key, reply.changedWebhook);
   }
 
   /**
    * Give a webhook a new `secret`. Requests are also signed with the previous secret for `overlapSeconds`, by default a
-   * day.
+   * day. See `POST /webhooks/{id}/rotate`.
    */
   async rotateWebhook(
     id: number,
@@ -736,23 +799,23 @@ export class BazaarClient {
     return await this.#api.change("POST", `/webhooks/${id}/rotate`, options, key, reply.webhookWithSecret);
   }
 
+  /** List the webhooks, each with the state of its deliveries. See `GET /webhooks`. */
   async webhooks(): Promise<T.Webhook[]> {
     return reply.webhooks(await this.#api.get("/webhooks"));
   }
 
   /**
    * Add and update items from a file (docs/files.md). Either all rows are imported or none. Pass the file as text or
-   * bytes; a workbook must be passed as bytes. Requires the scope `stock`. Importing the same file again changes
-   * nothing.
+   * bytes; a workbook must be passed as bytes. Importing the same file again changes nothing. See `POST /items/import`.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
     return await importItems(this.#api, await this.resource(), file, options, options.job);
   }
 
   /**
-   * Add the units of a delivery note to the stock (docs/deliveries-and-counts.md). Each `name` is added only once. If
-   * the file can be read in several ways, it is refused, and its `problems` have `choices` for `options.answers`.
-   * Requires the scope `stock`.
+   * Add the units of a delivery note to the stock (docs/deliveries-and-counts.md). `name` identifies the delivery, so
+   * that it is added only once. Bazaar refuses a file that can be read in several ways. The refusal's `problems` then
+   * list `choices`, and you pass your choices as `options.answers`. See `POST /items/import`.
    */
   async receiveDelivery(
     name: string,
@@ -769,45 +832,52 @@ export class BazaarClient {
   }
 
   /**
-   * Replace the stock of the items on a count sheet by the counted units. It asks as `receiveDelivery` does. Requires
-   * the scope `stock`.
+   * Replace the stock of the items on a count sheet by the counted units. An ambiguous file is refused, as in
+   * `receiveDelivery`. See `POST /items/import`.
    */
   async countStock(file: string | Uint8Array, options: T.StockFileOptions = {}): Promise<T.ImportResult> {
     return await importItems(this.#api, await this.resource(), file, options, "count");
   }
 
-  /** Add an API key (docs/access.md). All calls about API keys and access settings require the scope `admin`. */
+  /** Add an API key (docs/access.md). See `POST /keys`. */
   async addKey(wish: T.NewApiKey, key = this.#api.newKey()): Promise<T.NewApiKeyResult> {
     return await this.#api.change("POST", "/-/keys", wish, key, reply.addedKey);
   }
 
-  /** Revoke an API key, and the buyers' tokens that it has signed. The call takes about a second. */
+  /**
+   * Revoke an API key, and the buyers' tokens that it has signed. The call takes about a second.
+   * See `DELETE /keys/{id}`.
+   */
   async revokeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("DELETE", `/-/keys/${id}`, undefined, key, reply.changedKey);
   }
 
-  /** Reactivate an API key that was suspended by a restore from a backup. */
+  /** Reactivate an API key that was suspended by a restore from a backup. See `POST /keys/{id}/resume`. */
   async resumeKey(id: number, key = this.#api.newKey()): Promise<T.ApiKeyResult> {
     return await this.#api.change("POST", `/-/keys/${id}/resume`, undefined, key, reply.changedKey);
   }
 
+  /** List the API keys, without their secrets. See `GET /keys`. */
   async keys(): Promise<T.ApiKey[]> {
     return reply.keys(await this.#api.get("/-/keys"));
   }
 
+  /** Read the market's access mode, and its limits for callers. See `GET /access`. */
   async access(): Promise<T.Access> {
     return reply.access(await this.#api.get("/-/access"));
   }
 
-  /** Change the market's access mode or its limits for callers. The call takes about a second. */
+  /** Change the market's access mode or its limits for callers. The call takes about a second. See `PATCH /access`. */
   async changeAccess(change: T.AccessChange, key = this.#api.newKey()): Promise<T.AccessResult> {
     return await this.#api.change("PATCH", "/-/access", change, key, reply.changedAccess);
   }
 
+  /** Find out which of the processes that store orders is their leader. See `GET /leader`. */
   async leader(): Promise<T.Leader> {
     return reply.leader(await this.#api.get("/leader"));
   }
 
+  /** List the market's processes and their states. See `GET /cluster`. */
   async cluster(): Promise<T.Cluster> {
     return reply.cluster(await this.#api.get("/cluster"));
   }

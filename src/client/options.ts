@@ -33,6 +33,7 @@ export interface ConnectionOptions {
   readonly attemptTimeoutMs?: number;
   /** The source of random numbers for the jitter between retries. */
   readonly random?: Random;
+  /** The monotonic clock with which the client times its calls, in nanoseconds. */
   readonly clock?: ClockNs;
 }
 
@@ -45,7 +46,7 @@ export interface ClientOptions extends ConnectionOptions {
   readonly token?: string | (() => string | Promise<string>);
   /** The URL path of the market's items, such as `stocks`. By default the client asks the service for it. */
   readonly resource?: string;
-  /** The consistency of all reads; default `linearizable`. */
+  /** How fresh reads must be (docs/reference/client-rules.md#freshness). The default is `linearizable`. */
   readonly consistency?: Consistency;
   /** Returns a new `Idempotency-Key` of 32 hexadecimal digits, never the same twice. Default: random. */
   readonly newKey?: () => string;

@@ -1,6 +1,6 @@
 /**
  * Tests the npm package as a user gets it: packed, installed into an empty folder outside the checkout, and run with
- * `npx`. The examples of docs/client.md and client-examples.md are compiled there, and run in order against a new
+ * `npx`. The examples of client-examples.md are compiled there, and run in order against a new
  * market. Dependencies that are not in npm's cache are downloaded from the registry.
  */
 
@@ -121,12 +121,10 @@ test("the programs of the guide to one's own shop also compile as TypeScript", a
 });
 
 /**
- * Writes each TypeScript example of the client's documentation to a file. Returns each file with its documented output.
+ * Writes each TypeScript example of client-examples.md to a file. Returns each file with its documented output.
  */
 function writeClientExamples(url: string): readonly { readonly file: string; readonly prints: string }[] {
-  const guide = ["docs/client.md", "test/processes/client-examples.md"]
-    .map((path) => readFileSync(join(root, path), "utf8"))
-    .join("\n");
+  const guide = readFileSync(join(root, "test/processes/client-examples.md"), "utf8");
   const blocks = [...guide.matchAll(/^```ts\n([\s\S]*?)^```\n\n```text\n([\s\S]*?)^```/gm)];
   assert.equal(blocks.length, guide.split("```ts\n").length - 1, "every example says what it prints");
   return blocks.map(([, code = "", prints = ""], i) => {
@@ -136,7 +134,7 @@ function writeClientExamples(url: string): readonly { readonly file: string; rea
   });
 }
 
-test("every example in the client's guide prints its documented output against a market started from the installed package", async (t) => {
+test("every example in client-examples.md prints its documented output against a market started from the installed package", async (t) => {
   const up = await terminal.startMarket("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   assert.match(await terminal.run("npx --no-install bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };

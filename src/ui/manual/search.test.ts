@@ -41,8 +41,8 @@ test("a filler word such as `after` is searched for if it is the whole query", (
 test("a question in everyday words finds its answer among the first three results", () => {
   for (const [query, expected] of Object.entries({
     "how long is a cart reserved": "docs/holds.md#holds",
-    "restock a product": "docs/api.md#adding-and-changing-items",
-    "retry after timeout duplicate order": "docs/api.md#repeating-requests-safely",
+    "restock a product": "docs/stock.md#restock-an-item",
+    "retry after timeout duplicate order": "docs/retries.md#retries-and-errors",
     "what do I do when the port is in use": "docs/troubleshooting.md#the-port-is-in-use",
     "how can I cancel an order": "docs/orders.md#cancel-an-order",
   })) {
