@@ -6,7 +6,7 @@ import { calculatePollRates } from "./poll-rates.ts";
 const toTwoDigits = (n: number): number => Number(n.toPrecision(2));
 
 test("the manual's sizing table follows from the market's pacing", () => {
-  const page = readFileSync(new URL("../docs/waiting-room.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../docs/reference/sales.md", import.meta.url), "utf8");
   const rows = (page.match(/^\| [\d,]+ \| \d+ \|.*/gm) ?? []).map((row) =>
     (row.replaceAll(",", "").match(/\d+/g) ?? []).map(Number),
   );

@@ -1,6 +1,6 @@
 /**
  * Recomputes a buyer's rank in the waiting room from the sale's published seed, by the public recipe in
- * docs/waiting-room.md. It shares no code with the market.
+ * docs/reference/sales.md. It shares no code with the market.
  */
 import { createHmac, hash } from "node:crypto";
 

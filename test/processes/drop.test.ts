@@ -71,7 +71,8 @@ test("docs/run-a-sale.md lists the example shop's real flags and environment var
       .replace(/^ +/gm, "")
       .includes(present(code, "the code")),
   );
-  for (const file of captureAll(saleGuideText, /`((?:shop|page|demo)\/[\w.]+)`/g))
+  const bothPages = saleGuideText + readRepositoryFile("docs/reference/example-shop.md");
+  for (const file of captureAll(bothPages, /`((?:shop|page|demo)\/[\w.]+)`/g))
     readRepositoryFile(`examples/drop/${file}`);
 });
 
