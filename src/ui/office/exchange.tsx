@@ -58,7 +58,7 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
       {(values.paid === "provider" || !hasConnectorRules({ caller })) && (
         <Field label="Payment's id" name="reference" hint="If the new items cost more" />
       )}
-      <Field label="Another customer" name="customer" hint="Only to hand the units on" />
+      <Field label="Another customer" name="customer" hint="Only if the new items are for somebody else" />
       {values.customer && values.customer !== order.customer && (
         <Field label="Address" name="address" type="lines" />
       )}

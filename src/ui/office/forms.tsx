@@ -57,7 +57,7 @@ export function Field({ label, value, type = "text", options, hint, ...rest }: F
 }
 
 export const NoteField = (): JSX.Element => (
-  <Field label="Note" name="note" hint="Why, for the history. Leave names out." />
+  <Field label="Note" name="note" hint="The history shows this reason. Leave names out." />
 );
 
 /** Asks for a location if the market has several. Without `value`, none is preselected. */

@@ -74,7 +74,7 @@ function SignIn({
         </button>
       </form>
       <p class="muted">
-        The market's operator makes the first key:{" "}
+        A new shop prints its first key when it first starts. The operator can add a key with{" "}
         <code>npx --no-install bazaar key add NAME --scope admin</code>
       </p>
     </SignInCard>

@@ -35,7 +35,11 @@ export function NewOrderDialog(): JSX.Element {
   return (
     <DialogButton label="Create order" kind="primary" review={review}>
       <PurchaseFields label="Items" />
-      <Field label="Customer" name="customer" hint="Without one, the office cannot erase the address" />
+      <Field
+        label="Customer"
+        name="customer"
+        hint="Your shop's id for the buyer. Leave it empty for a guest."
+      />
       <Field label="Address" name="address" type="lines" />
       {hasConnectorRules(office) ? <PaidFields /> : <Field label="Payment's id" name="reference" />}
     </DialogButton>

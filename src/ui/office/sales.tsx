@@ -85,7 +85,7 @@ function SaleItemFields({ item, product }: SaleTarget): JSX.Element {
         type="number"
         min={1}
         value={highestPurchaseLimit(data)}
-        hint="The most that one buyer can take. So many are kept for each who is let in. Empty: the market's default, if it has one."
+        hint="The most that one buyer can take. The queue keeps this many units for each buyer it lets in. If empty, any default of the market applies."
       />
     </>
   );
