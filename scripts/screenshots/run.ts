@@ -14,6 +14,7 @@ import { consoleOrder } from "./console-order.ts";
 import { consoleTimeline } from "./console-timeline.ts";
 import { consoleTry } from "./console-try.ts";
 import { drop } from "./drop.ts";
+import { officeDelivery, officeExchange, officeRefund, officeUnpaid } from "./office-guides.ts";
 import { playground } from "./playground.ts";
 import type { Scene } from "./scene.ts";
 
@@ -23,6 +24,10 @@ const scenes: Readonly<Record<string, Scene>> = {
   "console-order": consoleOrder,
   "console-timeline": consoleTimeline,
   "back-office": backOffice,
+  "office-unpaid": officeUnpaid,
+  "office-refund": officeRefund,
+  "office-exchange": officeExchange,
+  "office-delivery": officeDelivery,
   playground,
   drop,
 };
