@@ -51,6 +51,7 @@ export async function autoRestore(
     say(`${data} has no market: restoring ${location}`);
     await requireArchivedMarketStopped(location, output);
     const source = await openSource(location, { data, until: undefined, undo: ignoredIds }, output);
+    // Discard the notes of an interrupted start. The warning is stored before the restore, so that a retry finds it.
     if (!wasAutomatic) await deleteArchiveNotes(data);
     await raiseWarning(notes, warningName, {
       title: "was restored automatically",
@@ -99,8 +100,8 @@ async function listArchivedMarkets({ location, name, ignored }: ArchivedStart): 
 
 async function isIgnored({ id, objects }: MarketFolder, ignored: readonly string[]): Promise<boolean> {
   if (ignored.includes(id)) return true;
-  const exempt = lastIgnoredIndex(ignored, id);
-  return exempt > 0 && lastArchivedIndex(await listArchiveEnd(objects, exempt)) <= exempt;
+  const lastIgnored = lastIgnoredIndex(ignored, id);
+  return lastIgnored > 0 && lastArchivedIndex(await listArchiveEnd(objects, lastIgnored)) <= lastIgnored;
 }
 
 async function chooseMarketToRestore(

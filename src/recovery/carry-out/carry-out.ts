@@ -1,6 +1,6 @@
 /**
- * Carries out an operator's choice. A restore makes a new market, on an engine at the same address. Appending the
- * missing entries to the old log would be unsafe: it may have forked, and clients may hold later positions.
+ * Carries out an operator's choice. A restore always makes a new market; on an engine, that market keeps the address.
+ * Appending missing entries to the old log is unsafe: the log may have forked, and clients may hold later positions.
  */
 
 import { present } from "../../lib/assert.ts";
@@ -46,8 +46,8 @@ type Say = (line: string) => void;
 
 /**
  * Returns the data directory of the restored market, if the choice is a restore. The caller holds the lock of the data
- * directory, unless it continues a running market. A restore waits until its history has been unchanged for `quietSeconds`.
- * `given` is the absolute path of `--data`, which leads to the restored market afterwards.
+ * directory, unless the choice continues a running market. A restore waits until its history has been unchanged for
+ * `quietSeconds`. `root` is the absolute path of `--data`, which leads to the restored market afterwards.
  */
 export async function carryOut(
   choice: Choice,
@@ -55,7 +55,7 @@ export async function carryOut(
   target: Omit<RestoreTarget, "directory">,
   say: Say,
   quietSeconds: number,
-  given = outerDataDirectory(survey.start.data),
+  root = outerDataDirectory(survey.start.data),
 ): Promise<string | undefined> {
   const { start, cluster, facts, losses, ends = [] } = survey;
   await requireMovedMarketStopped(survey, say, quietSeconds);
@@ -67,27 +67,28 @@ export async function carryOut(
     removeSuccessor(start.data);
     return undefined;
   }
-  const setsAside = containsCluster(start.data);
-  if (setsAside) await requireDiskUnused(given, survey);
-  const directory = setsAside ? unusedDirectory(given) : start.data;
+  const needsNewDirectory = containsCluster(start.data);
+  if (needsNewDirectory) await requireDiskUnused(root, survey);
+  const directory = needsNewDirectory ? unusedDirectory(root) : start.data;
   const beforeCompletion: RestoreTarget["beforeCompletion"] = async ({ file }) => {
     await storeAccepted({ ...start, data: directory }, file.cluster, ends);
-    if (!setsAside) return;
+    if (!needsNewDirectory) return;
     copyHostSettings(start.data, directory, start.location);
-    // No crash may leave two markets that can start. On an engine, the log's record admits only one.
+    // Point away from the old market before the new one is complete, so that no crash leaves two that can start.
+    // On an engine, the log's record ensures that.
     if (start.engineUrl === undefined) writeSuccessor(start.data, start.data, directory, file.cluster);
   };
   await withProgress(say, async (output) => {
     await requireChoiceStopped(choice, survey, output, quietSeconds);
     prepareForRestore(directory);
-    const lock = setsAside ? await lockDataDirectory(directory) : undefined;
+    const lock = needsNewDirectory ? await lockDataDirectory(directory) : undefined;
     const restore = start.engineUrl === undefined ? restoreInto : restoreOnEngine.bind(undefined, survey);
     let source: RestoreSource | undefined;
     try {
       await deleteArchiveNotes(directory);
       source = await openChoice(choice, survey, directory, output);
       await restore({ ...target, directory, beforeCompletion }, source, output);
-      if (setsAside) writeSuccessor(given, start.data, directory);
+      if (needsNewDirectory) writeSuccessor(root, start.data, directory);
     } finally {
       lock?.release();
       await source?.close?.();
@@ -96,7 +97,10 @@ export async function carryOut(
   return directory;
 }
 
-/** If the `successor` file leads nowhere, every choice replaces it. But its market may only have been moved, and still sell. */
+/**
+ * Every choice replaces a `successor` pointer that leads nowhere. But the market that it pointed to may only have been
+ * moved, and still sell. So this refuses if a disputed history still grows.
+ */
 async function requireMovedMarketStopped(
   { start: { data }, facts }: Survey,
   say: Say,
@@ -107,17 +111,17 @@ async function requireMovedMarketStopped(
     .filter(isDisputed)
     .map(({ location }) => location)
     .filter((location) => location in facts.contents);
-  const written = await withProgress(say, (output) => findGrowingHistory(disputed, output, quietSeconds));
-  if (written !== undefined)
+  const growing = await withProgress(say, (output) => findGrowingHistory(disputed, output, quietSeconds));
+  if (growing !== undefined)
     throw usageFailure(
-      `The market in ${data} stays set aside, because a running market still writes to ${written}. Both would sell the same units.`,
+      `The market in ${data} stays set aside, because a running market still writes to ${growing}. Both would sell the same units.`,
       "If that market serves your customers, name its directory with --data. Otherwise stop it, and choose again.",
     );
 }
 
-/** Refuses if a restored market runs below `given`. The caller's lock misses one without a pointer, as `restore` makes it. */
-async function requireDiskUnused(given: string, { start: { data }, cluster }: Survey): Promise<void> {
-  const running = listRestoredDirectories(given).find((each) => each !== data && isDirectoryLocked(each));
+/** Refuses if a market runs below `root`. `restore` writes no pointer, so the caller's lock misses its markets. */
+async function requireDiskUnused(root: string, { start: { data }, cluster }: Survey): Promise<void> {
+  const running = listRestoredDirectories(root).find((each) => each !== data && isDirectoryLocked(each));
   if (running !== undefined)
     throw usageFailure(
       `An earlier restore's market runs in ${running}. Nothing was restored, because both would sell the same units.`,
@@ -147,7 +151,7 @@ export async function rebuildLostDatabases({ start, losses = [] }: Survey, say: 
   });
 }
 
-/** A running market reads stored choices only at its next start, so its notes must say what is given up. */
+/** Ends the warnings about undecided histories. Updates the notes, because only a start reads `storeAccepted`'s decisions. */
 async function endChangeWarnings({ accepts }: Choice, { start, facts, findings }: Survey): Promise<void> {
   const notes = openArchiveNotes(start.data);
   const ends = facts.histories.flatMap(({ ends = [] }) => ends).filter((end) => accepts.includes(end));

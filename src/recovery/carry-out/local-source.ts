@@ -1,4 +1,4 @@
-/** A restore reads only backups and archives. So if its source is the disk or the log, this writes a temporary one. */
+/** A restore reads only backups and archives. This module writes the disk or the log as a temporary backup or archive. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
@@ -19,6 +19,7 @@ import type { Survey } from "../survey/survey.ts";
 
 export interface LocalSource extends ReplicaFiles {
   readonly origin: MarketOrigin;
+  /** Reads the log. Absent if the source is the disk. */
   readonly read?: ReadStoredLog;
   /** The directory for this source's temporary files. */
   readonly scratch: string;
@@ -40,7 +41,7 @@ export async function openLocalSource(
   const files =
     source === "disk"
       ? replicaFilesOf(start.data, present(newestReplica, "a replica with a database"))
-      : await withLocalReplicas(survey, true, (local) =>
+      : await withLocalReplicas(survey, { readsWholeLog: true }, (local) =>
           buildLogState(survey, local, join(scratch, "state"), say),
         );
   return { ...files, origin: originOf(present(cluster, "a market"), tokenHash || undefined), scratch };
@@ -49,7 +50,8 @@ export async function openLocalSource(
 /** Returns the backup's path. */
 export async function writeAsBackup(source: LocalSource): Promise<string> {
   const path = join(source.scratch, "backup");
-  const output = await openFileOutput(path, true);
+  const overwrites = true;
+  const output = await openFileOutput(path, overwrites);
   try {
     await backUpFiles(source, source.origin, output, new AbortController().signal);
   } catch (error) {
@@ -60,7 +62,7 @@ export async function writeAsBackup(source: LocalSource): Promise<string> {
   return path;
 }
 
-/** Returns the archive's location. Unlike the market's real archive, it may receive entries that were never committed. */
+/** Writes a temporary archive, and returns its location. Unlike a real archive, it may hold uncommitted entries. */
 export async function writeAsArchive(source: LocalSource): Promise<string> {
   const { origin, read, scratch } = source;
   const location = join(scratch, "archive");
@@ -72,17 +74,17 @@ export async function writeAsArchive(source: LocalSource): Promise<string> {
   return location;
 }
 
-/** Adds the entries that the log has trimmed, from the history at `location`. The log must continue that history. */
+/** Extends a log's temporary archive by the trimmed entries, from the history at `location`, which the log must continue. */
 export async function withTrimmedEntries(
   { objects, inventory }: ArchivedMarket,
   location: string,
 ): Promise<ArchivedMarket> {
   const archive = await findArchivedMarket(location);
-  const begin = inventory.segments[0]?.first ?? Number.POSITIVE_INFINITY;
-  const earlier = archive.inventory.segments.filter(({ first }) => first < begin);
-  const keys = new Set(earlier.map(({ key }) => key));
+  const firstLogIndex = inventory.segments[0]?.first ?? Number.POSITIVE_INFINITY;
+  const trimmedSegments = archive.inventory.segments.filter(({ first }) => first < firstLogIndex);
+  const trimmedKeys = new Set(trimmedSegments.map(({ key }) => key));
   return {
-    objects: { ...objects, get: (key) => (keys.has(key) ? archive.objects : objects).get(key) },
-    inventory: { ...inventory, segments: [...earlier, ...inventory.segments] },
+    objects: { ...objects, get: (key) => (trimmedKeys.has(key) ? archive.objects : objects).get(key) },
+    inventory: { ...inventory, segments: [...trimmedSegments, ...inventory.segments] },
   };
 }

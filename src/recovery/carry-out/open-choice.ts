@@ -27,14 +27,15 @@ export async function requireChoiceStopped(
   output: RestoreOutput,
   quietSeconds: number,
 ): Promise<void> {
-  const [source, { served = source, untilMs }] = [sourceOf(choice), choice];
-  const own = facts.histories.find(({ isOwn }) => isOwn)?.location;
-  for (const history of new Set([source, served].map((each) => (isLocal(each) ? own : each)))) {
-    const counted = facts.contents[history ?? ""]?.lastIndex;
-    if (history === undefined || counted === undefined) continue;
+  const source = sourceOf(choice);
+  const { served = source, untilMs } = choice;
+  const ownLocation = facts.histories.find(({ isOwn }) => isOwn)?.location;
+  for (const history of new Set([source, served].map((each) => (isLocal(each) ? ownLocation : each)))) {
+    const lastCountedIndex = facts.contents[history ?? ""]?.lastIndex;
+    if (history === undefined || lastCountedIndex === undefined) continue;
     await requireArchivedMarketStopped(history, output, quietSeconds);
     const isGivenUp = history === choice.served || untilMs !== undefined;
-    if (isGivenUp && lastArchivedIndex((await findArchivedMarket(history)).inventory) > counted)
+    if (isGivenUp && lastArchivedIndex((await findArchivedMarket(history)).inventory) > lastCountedIndex)
       throw new CommandFailure(
         exitCodes.failure,
         `Nothing was restored, because ${history} has grown since its orders were counted.`,
@@ -50,37 +51,41 @@ export async function openChoice(
   directory: string,
   output: RestoreOutput,
 ): Promise<RestoreSource> {
-  const [{ start, facts }, name] = [survey, sourceOf(choice)];
-  const rescue = join(start.data, "rescue.tmp");
-  const removeRescue = (): void => rmSync(rescue, { recursive: true, force: true });
-  const untilMs = choice.untilMs ?? facts.contents[name]?.untilMs;
+  const { start, facts } = survey;
+  const chosen = sourceOf(choice);
+  const scratch = join(start.data, "rescue.tmp");
+  const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });
+  const untilMs = choice.untilMs ?? facts.contents[chosen]?.untilMs;
   const until = untilMs === undefined ? undefined : isoTime(untilMs);
-  removeRescue();
+  removeScratch();
   try {
-    const served = await openServed(choice, survey, rescue, output);
+    const served = await openServed(choice, survey, scratch, output);
+    // Only a restore from an archive can carry over from `served`.
     const write = served ? writeAsArchive : writeAsBackup;
-    const path = isLocal(name) ? await write(await openLocalSource(name, survey, rescue, output.say)) : name;
-    const flags = { data: directory, until, undo: start.undo ?? [], isTemporary: isLocal(name) };
+    const path = isLocal(chosen)
+      ? await write(await openLocalSource(chosen, survey, scratch, output.say))
+      : chosen;
+    const flags = { data: directory, until, undo: start.undo ?? [], isTemporary: isLocal(chosen) };
     const servedEarlier = await openServedEarlier(choice, survey, output);
     const source = await openSource(path, { ...flags, served, servedEarlier }, output);
     return {
       ...source,
       isForked: mayReuseNumbers(choice, survey) || (source.isForked === true && !served),
-      close: () => Promise.resolve(source.close?.()).finally(removeRescue),
+      close: () => Promise.resolve(source.close?.()).finally(removeScratch),
     };
   } catch (error) {
-    removeRescue();
+    removeScratch();
     throw error;
   }
 }
 
 /** Whether a lost order may have the number of a restored or a new order. */
 function mayReuseNumbers(choice: Choice, { facts }: Survey): boolean {
-  const other = present(facts.contents[choice.served ?? sourceOf(choice)], "a counted source");
-  const shared = Math.min(choice.keeps.orders, other.shared[sourceOf(choice)]?.orders ?? 0);
-  const skipped = other.orders - shared;
-  // Two histories that served one after the other have different numbers. `forkWarnings` names any exceptions.
-  const haveBothSold = choice.protects === undefined && skipped > 0 && choice.keeps.orders > shared;
+  const givenUp = present(facts.contents[choice.served ?? sourceOf(choice)], "a counted source");
+  const commonOrders = Math.min(choice.keeps.orders, givenUp.shared[sourceOf(choice)]?.orders ?? 0);
+  const skipped = givenUp.orders - commonOrders;
+  // On a way back (`protects`), the histories served in turn, so their numbers differ. `forkWarnings` names exceptions.
+  const haveBothSold = choice.protects === undefined && skipped > 0 && choice.keeps.orders > commonOrders;
   return choice.loses.orders > skipped || haveBothSold;
 }
 
@@ -99,11 +104,11 @@ async function openServed(
   }
   const local = await openLocalSource(served, survey, scratch, say);
   const archive = await findArchivedMarket(await writeAsArchive(local));
-  const continued = archivedPartOf(served, survey);
-  const { objects, inventory } = continued ? await withTrimmedEntries(archive, continued) : archive;
-  const continuesSource = continued !== undefined && continued === source;
+  const archivedPart = archivedPartOf(served, survey);
+  const { objects, inventory } = archivedPart ? await withTrimmedEntries(archive, archivedPart) : archive;
+  const continuesSource = archivedPart !== undefined && archivedPart === source;
   const { cluster, restorations } = local.origin;
-  const archived = continued ? endOf(await findArchivedMarket(continued), cluster) : undefined;
+  const archived = archivedPart ? endOf(await findArchivedMarket(archivedPart), cluster) : undefined;
   return { objects, inventory, restorations, continuesSource, archived };
 }
 
@@ -118,7 +123,7 @@ function archivedPartOf(
   { facts: { histories, disk, contents } }: Survey,
 ): string | undefined {
   if (!isLocal(source)) return source;
-  // The archive was compared with the disk if that is ahead of the log.
+  // If the disk is ahead of the log, `isContinued` describes the disk, and says nothing about the log.
   if (source === "log" && disk === "ahead-of-log") return undefined;
   return histories.find(({ isContinued, location }) => isContinued && location in contents)?.location;
 }
@@ -131,12 +136,13 @@ async function openServedEarlier(
 ): Promise<readonly EarlierHistory[] | undefined> {
   const { protects, served } = choice;
   const { histories } = survey.facts;
+  // Even an empty list makes the restore erase by name (see `servedEarlier`), as it must for an undecided history.
   if (protects === undefined)
     return histories.some((each) => each.isUndecided && each.location === served) ? [] : undefined;
-  const read = [sourceOf(choice), served].map((source) => source && archivedPartOf(source, survey));
+  const alreadyRead = [sourceOf(choice), served].map((source) => source && archivedPartOf(source, survey));
   const opened: EarlierHistory[] = [];
   for (const { id, location } of histories) {
-    if (!protects.includes(location) || read.includes(location)) continue;
+    if (!protects.includes(location) || alreadyRead.includes(location)) continue;
     const archive = await findArchivedMarket(location).catch((error) =>
       refuseUnreadable({ id, location }, error),
     );

@@ -55,8 +55,9 @@ export async function rebuildDatabases(
     ({ directory }) => runningReplica === undefined || basename(directory) === runningReplica,
   );
   const uncompactedLog = logs.find(({ directory }) => resolve(source) === join(directory, "log"));
-  const first = uncompactedLog ?? present(logs[0], "a replica");
-  const facts = factsOf(first);
+  // The database is built for one log, by default the newest, and then duplicated for the other replicas.
+  const mainLog = uncompactedLog ?? present(logs[0], "a replica");
+  const facts = factsOf(mainLog);
   const plan = planKeptLog({ ...facts, state: uncompactedLog ? "none" : "unread" });
   if (plan === "compacted")
     throw usageFailure(
@@ -66,35 +67,35 @@ export async function rebuildDatabases(
   if (plan !== "keep")
     throw new CommandFailure(
       exitCodes.verification,
-      `The log of ${first.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
+      `The log of ${mainLog.directory} is lost or damaged, so it cannot be kept. Nothing was changed.`,
       [
         "Start the market, which then reports how to rescue its database. Or restore into an empty directory without --keep-log.",
       ],
     );
   const neededThrough = Math.max(...logs.map(({ base }) => base.index));
-  const market = { data, origin, readLog: first.read, neededThrough, hasUniqueTerms: Boolean(engineUrl) };
-  const scratch = rebuildDirectoryOf(first.directory);
+  const market = { data, origin, readLog: mainLog.read, neededThrough, hasUniqueTerms: Boolean(engineUrl) };
+  const scratch = rebuildDirectoryOf(mainLog.directory);
   try {
     const state = await retryIfPruned(() => {
       logs.forEach(removeScratch);
-      return withNewStore(scratch, first.identity, createFullDiskNotifier(data), async (store) =>
+      return withNewStore(scratch, mainLog.identity, createFullDiskNotifier(data), async (store) =>
         uncompactedLog === undefined ? await loadEarlierState(source, market, store, output) : emptyState,
       );
     }, output.say);
-    const replay = await planReplay(state, first, facts);
+    const replay = await planReplay(state, mainLog, facts);
     if (replay !== "keep") {
-      const why = describeMismatch(replay, state, first);
-      throw incompatibleSourceFailure(source, data, why, dataLossNote(state, first, data));
+      const why = describeMismatch(replay, state, mainLog);
+      throw incompatibleSourceFailure(source, data, why, dataLossNote(state, mainLog, data));
     }
     if (runningReplica !== undefined) return;
     for (const log of logs) {
       // Skip a replica whose log cannot be replayed onto the restored state. Once the market starts, that replica
       // copies a peer's state if it needs to.
-      if (log === first || (await planReplay(state, log)) !== "keep") continue;
+      if (log === mainLog || (await planReplay(state, log)) !== "keep") continue;
       await duplicateStoreForReplica(scratch, rebuildDirectoryOf(log.directory), log.identity.replica);
       output.print(installDatabase(log, state));
     }
-    output.print(installDatabase(first, state));
+    output.print(installDatabase(mainLog, state));
   } finally {
     if (runningReplica === undefined) logs.forEach(removeScratch);
   }
@@ -126,10 +127,10 @@ const factsOf = (log: ReplicaLog): Omit<KeptLogFacts, "state"> => ({
 });
 
 async function planReplay(state: EarlierState, log: ReplicaLog, facts = factsOf(log)): Promise<KeptLogPlan> {
-  const planIf = (sharesHistory: boolean): KeptLogPlan =>
-    planKeptLog({ ...facts, state: { ...state, sharesHistory } });
-  // The log is searched only if that can change the plan.
-  return planIf(planIf(true) === "keep" && (await sharesHistoryWithLog(state, log)));
+  const planIfShared = planKeptLog({ ...facts, state: { ...state, sharesHistory: true } });
+  // The log is searched only if nothing else rules out keeping it.
+  const sharesHistory = planIfShared === "keep" && (await sharesHistoryWithLog(state, log));
+  return planKeptLog({ ...facts, state: { ...state, sharesHistory } });
 }
 
 function describeMismatch(plan: KeptLogPlan, { index }: EarlierState, { base, last }: ReplicaLog): string {
@@ -165,6 +166,7 @@ async function sharesHistoryWithLog(
   return false;
 }
 
+/** Says what a new market would lose if the operator restored this state without the log. */
 function dataLossNote(
   { index }: EarlierState,
   { directory, last }: ReplicaLog,
@@ -176,7 +178,8 @@ function dataLossNote(
 
 /** Moves the database from the scratch directory into place, and returns a message for the operator. */
 function installDatabase({ directory, last }: ReplicaLog, { index }: EarlierState): string {
-  const quarantined = installRebuiltStore(directory, false);
+  const discardsOld = false;
+  const quarantined = installRebuiltStore(directory, discardsOld);
   const kept = quarantined === undefined ? "" : ` The old one is kept as ${quarantined.file}.`;
   return `${basename(directory)} has a new database as of entry ${index}, and its log continues to entry ${last.index}.${kept}\n`;
 }

@@ -9,44 +9,51 @@ import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/ship
 import { storeAccepted } from "../survey/accepted-losses.ts";
 import type { Survey } from "../survey/survey.ts";
 
+/** `location` is the archive's. A failure to store the findings or the flags only causes a warning. */
 export async function recordStart(
-  { start, cluster, findings, earlier, ignored }: Survey,
+  survey: Survey,
   location: string,
   warn: (line: string) => void,
 ): Promise<void> {
-  for (const { location: place, verdict } of earlier)
+  const { start, cluster, findings, earlier: previousArchiveFindings, ignored } = survey;
+  for (const { location: previousArchive, verdict } of previousArchiveFindings)
     if (verdict.kind === "unchecked")
       warn(
-        `The previous archive ${place} could not be compared with this market, so it may have orders that the market's data lacks: ${verdict.reason}.`,
+        `The previous archive ${previousArchive} could not be compared with this market, so it may have orders that the market's data lacks: ${verdict.reason}.`,
       );
+  // A market that is about to be created must not inherit the notes that an interrupted start has left.
   if (cluster === undefined) await deleteArchiveNotes(start.data);
-  else {
-    // An `--ignore-archived` without an index gives up later sales only for as long as it is given.
-    const accepts = [
-      ...start.ignored.filter((each) => /^\w+@\d+$/.test(each)),
-      ...findings.flatMap(({ id, accepted }) =>
-        accepted && start.ignored.includes(id) ? `${id}@${accepted}` : [],
-      ),
-    ];
-    await storeAccepted(start, cluster.file.cluster, accepts).catch(({ message }: Error) =>
+  else
+    await storeAccepted(start, cluster.file.cluster, givenUpByFlags(survey)).catch(({ message }: Error) =>
       warn(`--ignore-archived could not be stored, so give it at the next start too: ${message}`),
     );
-  }
   const notes = openArchiveNotes(start.data);
   try {
-    for (const finding of findings) await recordFinding({ notes, location }, finding, true);
+    const isStart = true;
+    for (const finding of findings) await recordFinding({ notes, location }, finding, isStart);
     await withdrawChangeWarnings(notes, findings, ignored);
     if (!isDeepStrictEqual(await readStartNote(notes), { location, ignored }))
       await writeStartNote(notes, { location, ignored });
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    // Normally the replicas print the warnings, from the stored findings.
+    // Normally the replicas print the warnings, from the notes. Without notes, they must be printed here.
     warn(
       `The data was compared with the archive, but the result cannot be saved in the data directory: ${error.message}.`,
     );
-    for (const { title, meaning } of findings.flatMap(
-      (each) => changeWarning(each) ?? warningForFinding(each) ?? [],
-    ))
-      warn(`The archive ${title}. ${meaning}`);
+    const warnings = findings.flatMap((each) => changeWarning(each) ?? warningForFinding(each) ?? []);
+    for (const { title, meaning } of warnings) warn(`The archive ${title}. ${meaning}`);
   }
+}
+
+/**
+ * Returns this start's `--ignore-archived` values as `ID@INDEX`. A bare `ID` gets the index that its history has reached,
+ * so that the history's later sales count again once the flag is removed.
+ */
+function givenUpByFlags({ start: { ignored: flagValues }, findings }: Survey): readonly string[] {
+  return [
+    ...flagValues.filter((value) => /^\w+@\d+$/.test(value)),
+    ...findings.flatMap(({ id, accepted: lastIndex = 0 }) =>
+      lastIndex > 0 && flagValues.includes(id) ? `${id}@${lastIndex}` : [],
+    ),
+  ];
 }

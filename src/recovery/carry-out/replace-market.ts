@@ -22,20 +22,21 @@ async function gatherReplacementFacts(
 ): Promise<ReplacementFacts> {
   if (record.replacedBy !== undefined) return { log: "sealed", requests: "unknown" };
   if (await pollForLeaderActivity(url, record)) return { log: "running", requests: "unknown" };
-  const lastIndex = await readSourceEnd();
+  const sourceEndIndex = await readSourceEnd();
   let requests = 0;
-  const base = await externalLogReader(url)(lastIndex + 1, ({ index, payload }) => {
+  const base = await externalLogReader(url)(sourceEndIndex + 1, ({ index, payload }) => {
     const commands = payload.length === 0 ? [] : decodeLogEntry(payload, index).commands;
     requests += commands.filter(isRequest).length;
     return true;
   });
-  const isTrimmed = record.baseBytes > 0 && base.index > lastIndex;
-  return { log: "stopped", requests: isTrimmed ? "unknown" : requests };
+  // A restored market's log begins above index 0 without any trimming. `baseBytes` counts what was really trimmed.
+  const hasTrimmedBeyondSource = record.baseBytes > 0 && base.index > sourceEndIndex;
+  return { log: "stopped", requests: hasTrimmedBeyondSource ? "unknown" : requests };
 }
 
 /**
- * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has all its clients' requests. Returns the function that seals
- * its log, to be called with the restored market.
+ * Throws `CommandFailure` unless the market at `url` is stopped, and `source` has every client request in that market's log.
+ * Returns the function that seals the log, to be called with the restored market.
  */
 export async function prepareReplacement(
   url: string,

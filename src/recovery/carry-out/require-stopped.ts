@@ -1,4 +1,4 @@
-/** Before a restore, watches the archive for a history that still grows. The log cannot show that, because it may be a copy. */
+/** Before a restore, watches the archive for a growing history. An idle log may be only a copy of a running market's. */
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { poll } from "../../lib/waiting.ts";
 import { archiveWriteIntervalSecondsMax } from "../../protocol/recovery-advice.ts";
@@ -28,13 +28,14 @@ export async function findGrowingHistory(
   // A timeline shows only the segments that it had when it was found, so it is found anew each time.
   const list = () => Promise.all(locations.map(async (each) => (await findArchivedMarket(each)).inventory));
   const before = await list();
-  const withinMs = seconds * 1_000 - Math.max(0, Date.now() - Math.max(...before.map(lastArchivedTimeMs)));
+  const unchangedForMs = Math.max(0, Date.now() - Math.max(...before.map(lastArchivedTimeMs)));
+  const withinMs = seconds * 1_000 - unchangedForMs;
   if (withinMs <= 0) return undefined;
   progress.begin(
     `waiting until the archive has been unchanged for ${seconds} s, in case its market still runs`,
   );
-  const ends = before.map(lastArchivedIndex);
+  const endsBefore = before.map(lastArchivedIndex);
   const findGrown = async (): Promise<string | undefined> =>
-    locations[(await list()).findIndex((each, i) => lastArchivedIndex(each) > (ends[i] ?? 0))];
+    locations[(await list()).findIndex((each, i) => lastArchivedIndex(each) > (endsBefore[i] ?? 0))];
   return await poll({ withinMs, everyMs: 1_000 }, findGrown, Boolean);
 }

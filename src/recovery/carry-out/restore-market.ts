@@ -68,7 +68,7 @@ export async function restoreInto(
   });
 }
 
-/** Every restore pauses the webhooks, but `doctor` then advises resuming them, and their receivers are the real shop's. */
+/** A staging copy must not call the real shop's receivers. Pausing is not enough, because `doctor` advises resuming. */
 async function removeWebhooks(filled: FilledStoreState, store: Store): Promise<FilledStoreState> {
   const { state, base } = filled;
   const restored = { market: restoreMarket(state), store, last: base, atMs: state.counters.time };

@@ -29,7 +29,9 @@ export async function restoreOnEngine(
   source: RestoreSource,
   output: RestoreOutput,
 ): Promise<void> {
-  const [url, { location }, { directory }] = [present(start.engineUrl, "an engine"), start, target];
+  const url = present(start.engineUrl, "an engine");
+  const { location } = start;
+  const { directory } = target;
   let base: EntryId = { index: logIndex(0), term: term(0) };
   const fill: RestoreSource["fill"] = async (store) => {
     const filled = await source.fill(store);
@@ -43,11 +45,13 @@ export async function restoreOnEngine(
     const [{ cluster, replicas }, { tokenHash }] = [restored.file, source.origin];
     await target.beforeCompletion?.(restored);
     if (location !== undefined) {
-      // The given-up history stays restorable. This may fork the source's folder, so it comes after the source was read.
-      const tail =
+      // Archive the old log's end, so that the given-up history stays restorable. Doing so may fork the source's folder,
+      // so it must wait until the source has been read.
+      const oldLogEnd =
         old && record && (await archiveLogTail(location, old.file.cluster, externalLogReader(url)));
-      if (tail) await storeAccepted(start, cluster, [tail]);
-      // Unless the swap follows, the full copy only repeats its source, and must not count as another history.
+      if (oldLogEnd) await storeAccepted(start, cluster, [oldLogEnd]);
+      // If the swap fails, the new market's full copy stays in the archive. The old market gives that copy up in advance,
+      // so that it does not count as a disputed history.
       await storeAccepted(start, old?.file.cluster, [`${cluster}@${base.index}`]);
       const replica = replicaId(present(replicas?.[0], "a replica").id);
       const files = { directory: join(directory, orderReplicaName(replica)), identity: { cluster, replica } };
@@ -58,8 +62,8 @@ export async function restoreOnEngine(
     }
     const replaced = [record?.cluster, old?.file.cluster, source.origin.cluster].flatMap((id) => id ?? []);
     await recordReplaced(url, cluster, replaced);
-    // With this file, the next start finds the market after a crash that follows the swap. In the data directory itself,
-    // it would keep `recover` from running again after a failed swap.
+    // Writing `cluster.json` now lets a start find the new market after a crash just after the swap. Only a new folder
+    // gets it early: in the data directory itself, the file would keep `recover` from running again after a failed swap.
     if (directory !== start.data) writeClusterFile(directory, restored.file);
     if (await replaceMarket(url, record, { ...restored, base, tokenHash })) return;
     throw new CommandFailure(
@@ -68,5 +72,6 @@ export async function restoreOnEngine(
       ["Stop every host, and run `bazaar recover` again."],
     );
   };
+  // The swap in `replaceMarket` begins the new log, so `beginLog` has nothing to do.
   await restoreInto({ ...target, beginLog: async () => {}, beforeCompletion }, { ...source, fill }, output);
 }

@@ -140,25 +140,25 @@ async function openArchiveSource(
     throw new CommandFailure(error.exitCode, error.message, [newFullCopyAdvice, ...error.advice]);
   };
   const copy = await findStartingCopy(restore).catch(adviseCopy);
-  const { tokenHash, ...rest } = copy.backup.origin;
-  const current = await readCurrentMetadata(archive.objects);
-  if (current === undefined)
+  const { tokenHash, ...originOfCopy } = copy.backup.origin;
+  const currentMetadata = await readCurrentMetadata(archive.objects);
+  if (currentMetadata === undefined)
     warn(
       "The archive's market.json is missing or damaged, so the restored market may not know your current BAZAAR_TOKEN. If you have set or changed that variable since the archive's full copy, set it when you start the restored market.",
     );
-  const origin = { ...rest, ...(current ?? (tokenHash && { tokenHash })) };
-  const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
+  const origin = { ...originOfCopy, ...(currentMetadata ?? (tokenHash && { tokenHash })) };
+  const asOfLine = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
     isForked: archive.timeline !== undefined,
     async lastIndexOf(cluster) {
       if (cluster === origin.cluster) return lastArchivedIndex(archive.inventory);
       const { folder } = archive.timeline ? parseTimelineLocation(location) : { folder: location };
-      const beside = `${dirname(isUrl(folder) ? folder : resolve(folder))}/${cluster}`;
-      return await findArchivedMarket(beside).then(
+      const siblingFolder = `${dirname(isUrl(folder) ? folder : resolve(folder))}/${cluster}`;
+      return await findArchivedMarket(siblingFolder).then(
         ({ inventory }) => lastArchivedIndex(inventory),
         (error: unknown) => {
-          // That market has no folder. A failure of the storage is another kind of error.
+          // `CommandFailure` means that the market has no folder. A failing storage throws `ArchiveFailure`.
           if (error instanceof CommandFailure) return 0;
           throw error;
         },
@@ -167,20 +167,21 @@ async function openArchiveSource(
     async check() {
       const damage = [
         ...(damaged ?? (await findArchiveDamage(archive))).values(),
-        ...(current === undefined ? ["market.json"] : []),
+        ...(currentMetadata === undefined ? ["market.json"] : []),
       ];
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
-      const trial = { ...restore, scratch, onFull: exitOnFullDisk(scratch) };
-      const { market, atMs } = await withScratchStore(trial, (store) =>
-        replayToRestorePoint(trial, copy, store),
+      const checkOptions = { ...restore, scratch, onFull: exitOnFullDisk(scratch) };
+      const { market, atMs } = await withScratchStore(checkOptions, (store) =>
+        replayToRestorePoint(checkOptions, copy, store),
       ).catch(adviseCopy);
-      print(describeState(origin, marketState(market), moment(atMs)));
+      print(describeState(origin, marketState(market), asOfLine(atMs)));
       if (damage.length === 0) return;
+      const needsNewCopy = copy.copy !== archive.inventory.copies.at(-1) || currentMetadata === undefined;
       throw new CommandFailure(
         exitCodes.verification,
         "The archive is damaged. The state shown above can still be restored, but some earlier points in time may be lost. This was only a check: nothing was restored.",
-        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [newFullCopyAdvice],
+        needsNewCopy ? [newFullCopyAdvice] : [],
       );
     },
     async fill(store) {
@@ -197,11 +198,12 @@ async function openArchiveSource(
         store,
       );
       const { state, restoration, atMs } = filled;
+      // Show the restore point's position instead of the one to which the new market has skipped.
       const counters = { ...state.counters, position: position(restoration.backupPosition) };
-      const later =
+      const report =
         preservedCommandsLine(filled.kept) + dropped + (await reportCarriedOver(directory, filled));
       print(
-        describeState(origin, { ...state, counters }, moment(isTemporary ? counters.time : atMs)) + later,
+        describeState(origin, { ...state, counters }, asOfLine(isTemporary ? counters.time : atMs)) + report,
       );
       return filled;
     },

@@ -46,6 +46,7 @@ export async function findKeyedRequests(
   try {
     let readThrough = 0;
     for (const next of positions) {
+      // One read returns many stored replies, and may already have covered this position.
       if (next <= readThrough) continue;
       const range = await snapshot.rows("answers", next - 1, bytesPerRead);
       readThrough = readRange("answers", range, next - 1, ({ id, body, position }) => {
@@ -62,33 +63,33 @@ export async function findKeyedRequests(
 /**
  * Finds the idempotency keys of the requests that placed the orders at these positions.
  *
- * For an order in a batch that began after position `shared`, it returns the batch's key instead of the order's own
- * derived key. A derived key works only while the market stores the reply to the batch's first order
- * (market/core/idempotency-keys.ts).
+ * A batch stores the reply to its first order under the client's key, and the other replies under keys derived from that
+ * key (market/core/idempotency-keys.ts). A retry finds the derived keys only through the first reply, which the restore
+ * drops if the batch began after `forkPosition`. So the orders of such a batch are returned with the client's key.
  */
 export async function findOrderRequests(
   store: Store,
   positions: readonly Position[],
-  shared: Position,
+  forkPosition: Position,
 ): Promise<ReadonlyMap<Position, KeyedRequest>> {
   const requests = new Map(await findKeyedRequests(store, positions));
-  // Each order of a batch has its own key, derived from the batch's idempotency key and the order's index. The batch's
-  // size is not stored, so the loop below tries every possible index. It finds keys by their first 32 bits, because
-  // formatting each key as a string would be too slow.
-  const byFirstWord = Map.groupBy(requests, ([, { key }]) => key[0]);
-  const last = [...requests.keys()].at(-1);
-  if (last === undefined) return requests;
+  const lastOrderPosition = [...requests.keys()].at(-1);
+  if (lastOrderPosition === undefined) return requests;
+  // Keys are looked up by their first 32 bits, because formatting each key as a string would be too slow.
+  const byKeyPrefix = Map.groupBy(requests, ([, { key }]) => key[0]);
   const snapshot = await store.openSnapshot();
   try {
-    for (let after: number = shared; after < last; ) {
-      const range = await snapshot.rows("answers", after, bytesPerRead);
-      after = readRange("answers", range, after, ({ id, body: content, position }) => {
+    for (let readThrough: number = forkPosition; readThrough < lastOrderPosition; ) {
+      const range = await snapshot.rows("answers", readThrough, bytesPerRead);
+      readThrough = readRange("answers", range, readThrough, ({ id, body: batchHash, position }) => {
+        // Only a batch's first reply has a `place`, which is its order's index in the batch.
         if (id.kind !== "key" || id.place === undefined) return;
+        // A derived key does not reveal its batch, and the batch's size is not stored. So try every possible index.
         for (let place = 0; place < requestLimits.ordersPerBatch; place++) {
-          const stored = place === id.place ? id.key : batchOrderKey(id.key, place);
-          for (const [at, { key, body }] of byFirstWord.get(stored[0]) ?? [])
-            if (at >= position && equalHash(key, stored))
-              requests.set(at, { key: id.key, body, batch: { place, content } });
+          const orderKey = place === id.place ? id.key : batchOrderKey(id.key, place);
+          for (const [orderPosition, { key, body }] of byKeyPrefix.get(orderKey[0]) ?? [])
+            if (orderPosition >= position && equalHash(key, orderKey))
+              requests.set(orderPosition, { key: id.key, body, batch: { place, content: batchHash } });
         }
       });
     }

@@ -71,9 +71,9 @@ function sortForCarryOver(changes: readonly LaterChange[]): readonly LaterChange
   );
   // An order may have been cancelled in one copy of the market and shipped in another. Apply the cancellation last,
   // because otherwise it would put shipped units back on sale.
-  const waits = ({ change, origin }: LaterChange): boolean =>
+  const mustGoLast = ({ change, origin }: LaterChange): boolean =>
     change.kind === "order-cancelled" && origin < (lastShipped.get(change.order.number) ?? 0);
-  return [...distinct.filter((each) => !waits(each)), ...distinct.filter(waits)];
+  return [...distinct.filter((each) => !mustGoLast(each)), ...distinct.filter(mustGoLast)];
 }
 
 /**
@@ -108,16 +108,18 @@ export async function applyCarriedChange(
     );
   const order = orderNumberOf(change);
   const state = present((await store.ordersNumbered([order]))[0], "a surviving order");
+  // The change may refer to an earlier one, which has a new position if it was carried over too.
   const origins = later.target === undefined ? [] : await readChangeOrigins(restored, order);
   const target = [...origins].find(([, origin]) => origin === later.target)?.[0];
   const purchase = await readPurchase(restored, order);
   const context = { market, state, purchase, source, sourcePurchase, sourcePosition, changes, target };
   const { command, isExact, rules } = carryOverHandlerFor(change).copy(change, context);
-  // The copy of an exchange lacks the new order. If that was another customer's, erasing them would miss the note.
-  const isShared = changes.some(
+  // An exchange is carried over without its new order. If that order was another customer's, erasing that customer
+  // would no longer find the staff's note, which is in the `acted` change. So the note is left out.
+  const involvesOtherCustomer = changes.some(
     (each) => each.kind === "order-placed" && each.order.customer !== state.order.customer,
   );
-  const acted = isShared ? undefined : changes.find((each) => each.kind === "acted");
+  const acted = involvesOtherCustomer ? undefined : changes.find((each) => each.kind === "acted");
   const note = textsUnlessErased(acted?.note, state, source)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";

@@ -77,25 +77,28 @@ class HoldOutcomes {
 
 /**
  * Finds the shipped parcels of orders that the restore drops. `moment` is the market's state at the restore point, and
- * `end` is a later state. `shared` is the last log position that both states have in common.
+ * `end` is a later state. `forkPosition` is the last log position that both states have in common.
  */
 export async function findDroppedParcels(
   moment: ReplayedMarket,
   end: ReplayedMarket,
-  shared: Position,
+  forkPosition: Position,
 ): Promise<DroppedShipping> {
-  const found: (DroppedParcel & { readonly placed: Position })[] = [];
+  const found: (DroppedParcel & { readonly placedAt: Position })[] = [];
   const holds = new HoldOutcomes();
   const itemCount = moment.market.items.length;
-  const imported = itemsToImport(moment.market);
+  const pendingImportNames = itemsToImport(moment.market);
   // The highest item id that means the same item in `moment` and in `end`. In the restored market, a higher id
   // either does not exist or belongs to a different item.
-  let lastSharedItem = itemCount + imported.length;
-  for await (const row of readChangesAfter(end, shared)) {
+  let lastSharedItem = itemCount + pendingImportNames.length;
+  for await (const row of readChangesAfter(end, forkPosition)) {
     for (const change of row.changes) {
       holds.add(change);
-      if (change.kind === "item-added" && change.item.name !== imported[change.item.id - itemCount - 1])
-        lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
+      if (change.kind === "item-added") {
+        // The restore finishes a pending import, whose items then get the next ids in order.
+        const restoredName = pendingImportNames[change.item.id - itemCount - 1];
+        if (change.item.name !== restoredName) lastSharedItem = Math.min(lastSharedItem, change.item.id - 1);
+      }
       if (change.kind !== "order-fulfilled") continue;
       const { order } = change;
       const state = present((await end.store.ordersNumbered([order]))[0], "a shipped order");
@@ -112,16 +115,16 @@ export async function findDroppedParcels(
         atMs: row.at,
         hold: holds.holdsByOrder.get(order),
         parts,
-        placed: state.order.position,
+        placedAt: state.order.position,
         isCancelled: eventsOfKind(state, "fulfillment-cancelled").some(({ id }) => id === change.id),
       });
     }
   }
   const positions = found
-    .flatMap(({ hold, placed }) => (hold === undefined ? placed : []))
+    .flatMap(({ hold, placedAt }) => (hold === undefined ? placedAt : []))
     .sort((a, b) => a - b);
-  const requests = await findOrderRequests(end.store, positions, shared);
-  const parcels = found.map(({ placed, ...parcel }) => ({ ...parcel, request: requests.get(placed) }));
+  const requests = await findOrderRequests(end.store, positions, forkPosition);
+  const parcels = found.map(({ placedAt, ...parcel }) => ({ ...parcel, request: requests.get(placedAt) }));
   return { parcels, abandonedHolds: [...holds.abandonedHoldIds] };
 }
 

@@ -16,9 +16,10 @@ import { applyRestoreCommand } from "./protecting-commands.ts";
 export interface DroppedPayment {
   readonly origin: Position;
   readonly order: OrderNumber;
+  /** The hash of the payment's reference. It survives the customer's erasure. */
   readonly digest: number;
   /** For an exchange's order: the first order of its purchase. */
-  readonly first: OrderNumber | undefined;
+  readonly firstOfPurchase: OrderNumber | undefined;
 }
 
 const ordersPerPage = 1_000;
@@ -32,23 +33,27 @@ async function* newestOrders({ store, market }: ReplayedMarket): AsyncGenerator<
   }
 }
 
-/** Finds the payments of the orders that `source` placed after the position `shared`. */
+/** Finds the payments of the orders that a given-up history placed after the fork. `end` is its newest state. */
 export async function findDroppedPayments(
-  source: ReplayedMarket,
-  shared: Position,
+  end: ReplayedMarket,
+  forkPosition: Position,
 ): Promise<readonly DroppedPayment[]> {
   const found: DroppedPayment[] = [];
-  for await (const state of newestOrders(source)) {
-    const [{ number: order, position: origin, side, details }, digest] = [state.order, currentDigest(state)];
-    if (origin <= shared) break;
+  for await (const state of newestOrders(end)) {
+    const { number: order, position: origin, side, details } = state.order;
+    const digest = currentDigest(state);
+    if (origin <= forkPosition) break;
     if (side !== "buy" || digest === undefined) continue;
-    const first = details?.exchange ? numbersOf(await readPurchase(source, order))[0] : undefined;
-    found.push({ origin, order, digest, first });
+    const firstOfPurchase = details?.exchange ? numbersOf(await readPurchase(end, order))[0] : undefined;
+    found.push({ origin, order, digest, firstOfPurchase });
   }
   return found;
 }
 
-/** Reads all orders, because an erased order has only a digest, by which the index of references cannot search. */
+/**
+ * Records the sharing on each restored order whose payment a dropped purchase also named. This scans all orders, because
+ * an erased order has only its reference's digest, and digests are not indexed.
+ */
 export async function keepPaymentsShared(
   restored: ReplayedMarket,
   dropped: readonly DroppedPayment[],
@@ -61,7 +66,8 @@ export async function keepPaymentsShared(
     const [order, reference] = [state.order.number, currentReference(state)];
     const states = await readPurchase(restored, order);
     const purchase = numbersOf(states);
-    const sharer = sharers.findLast(({ first }) => first !== purchase[0]);
+    // A dropped exchange within this same purchase does not make the payment shared.
+    const sharer = sharers.findLast(({ firstOfPurchase }) => firstOfPurchase !== purchase[0]);
     if (sharer === undefined || paymentWay(state, parentOf(states, state)) !== "provider") continue;
     await applyRestoreCommand(restored, {
       ...{ kind: "set-payment", order, purchase, sharers: [], paid: "provider", droppedSharer: sharer.order },

@@ -1,7 +1,7 @@
 /**
- * Carries over erasures from a history that has forked from the restored one. Repeating its commands is not enough:
- * they list only that history's rows, and its log may be pruned. So this module finds out whom the history has erased,
- * and searches the restored market for those customers.
+ * Carries over erasures from a history that has forked from the restored one. Repeating the erasure commands is not
+ * enough: they list only that history's rows, and may have been pruned from its log. So this module finds out whom the
+ * history has erased, and searches the restored market for those customers.
  */
 
 import { type Command, schema } from "../../app/schema.ts";
@@ -37,7 +37,8 @@ export async function findErasures(
       if (command.kind === "forget-customer" && !command.ownerless)
         found.push({ kind: "by-name", customer: command.customer, atMs: entry.at });
   }
-  // The feed is never pruned, but lists only the erased rows. Those from before the fork still have their name in `moment`.
+  // The feed also has the erasures that were pruned from the log, but lists the erased rows without the customer's name.
+  // Rows from before the fork still have that name in `moment`.
   for await (const row of readChangesAfter(end, fork.position))
     for (const erased of row.changes.filter((change) => change.kind === "customer-erased")) {
       const orders = erased.orders.filter((number) => number < fork.nextOrder);
@@ -52,12 +53,12 @@ export async function findErasures(
   return found;
 }
 
-/** Reads the orders, and those rows of the feed's `changes` that were created at the positions `created`. */
+/** Reads the rows that an erasure lists: `orders`, and the rows in the feed's `changes` that began at `rowPositions`. */
 async function readPersonalRows(
   moment: ReplayedMarket,
   orders: readonly OrderNumber[],
   changes: readonly Position[],
-  created: readonly Position[],
+  rowPositions: readonly Position[],
 ): Promise<readonly PersonalRow[]> {
   const rows: PersonalRow[] = (await moment.store.ordersNumbered(orders)).flatMap(
     (state) => state?.order ?? [],
@@ -66,8 +67,8 @@ async function readPersonalRows(
     for await (const row of readChangesAfter({ ...moment, market: { position: at } }, position(at - 1)))
       for (const change of row.changes) {
         const personal = personalRowOf(schema, change);
-        if (personal === undefined || !created.includes(personal.position)) continue;
-        // A note may name another customer than the one whose erasure removed it.
+        if (personal === undefined || !rowPositions.includes(personal.position)) continue;
+        // A staff note (`acted`) may be removed by one customer's erasure but name another, who must not be erased.
         if (change.kind !== "acted" || personal.customer === undefined) rows.push(personal);
       }
   return rows;
@@ -84,8 +85,8 @@ export async function repeatErasures(
       erasure.kind === "by-name"
         ? await commandsToErase(restored, erasure.customer, erasure.atMs)
         : [erasure];
-    const notes = restored.market.rules.version >= balancesSince && ({ sharedNotes: true } as const);
-    const commands = found.map((command) => ({ ...command, ...notes }));
+    const newerFields = restored.market.rules.version >= balancesSince ? { sharedNotes: true as const } : {};
+    const commands = found.map((command) => ({ ...command, ...newerFields }));
     await applyProtectingCommands(restored, commands);
     applied.push(...commands);
   }

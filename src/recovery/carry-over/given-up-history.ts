@@ -1,6 +1,6 @@
 /**
  * Reads what a restore carries over from one history that it gives up. `moment` is the state at the restore point, `end`
- * is the given-up history's newest state, and `shared` is the position of their fork.
+ * is the given-up history's newest state, and `forkPosition` is the position of their fork.
  */
 
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
@@ -44,16 +44,17 @@ export interface HistoryReadOptions extends ScratchOptions {
    */
   readonly undo?: ReadonlySet<string>;
   /**
-   * The histories that served customers earlier, besides the source and `served`. It is present, though perhaps
-   * empty, for a plan's `otherChoices`. Only these erase by name (erasures.ts), and give up what `served` had given up.
+   * The histories that served customers earlier, besides the source and `served`. Present, though perhaps empty, only
+   * if the choice is one of `Plan.otherChoices`. Such a restore also erases customers by name (erasures.ts), and gives up
+   * what `served` had given up.
    */
   readonly servedEarlier?: readonly EarlierHistory[] | undefined;
   readonly dropped?: DroppedHistorySink;
   /**
    * Lets the caller of a point-in-time restore read the archive's newest state. Called after that state's database is
-   * closed, and before it is deleted from the directory `scratch`. Its changes after the position `shared` are dropped.
+   * closed, and before it is deleted from the directory `scratch`. Its changes after the position `forkPosition` are dropped.
    */
-  onNewest?(shared: Position): void;
+  onNewest?(forkPosition: Position): void;
 }
 
 export interface EarlierHistory extends ArchivedMarket {
@@ -65,7 +66,7 @@ export interface EarlierHistory extends ArchivedMarket {
 export interface Protections {
   /** Commands that change access settings, keys and webhooks. */
   readonly access?: readonly AnyCommand[];
-  /** Whether it has changed the access settings after the fork, even if it then changed them back. */
+  /** Whether the history has changed the access settings after the fork, even if it then changed them back. */
   readonly hasChangedAccess?: boolean;
   /** The customers and purchases to search for in the restored market. */
   readonly erasures?: readonly Erasure[];
@@ -73,7 +74,7 @@ export interface Protections {
 
 export interface GivenUpHistory extends DroppedShipping, Protections {
   readonly used: UsedNumbers;
-  /** Its own erasure commands, cut to the rows before the fork, and commands that keep its refused payments refused. */
+  /** The history's erasure commands, cut to the rows before the fork, and commands that keep its refused payments refused. */
   readonly commands: readonly AnyCommand[];
   readonly changes: readonly LaterChange[];
   readonly payments: readonly DroppedPayment[];
@@ -95,11 +96,11 @@ export interface GivenUpHistory extends DroppedShipping, Protections {
 
 type ArchivedHistory = ArchivedMarket & { readonly restorations: readonly Restoration[] };
 
-/** Another history that served customers. The restore gives it up as it does the time after a restore point. */
+/** A given-up history that served customers, as opposed to a test copy's. */
 export interface ServedHistory extends ArchivedHistory {
-  /** Its id and its end in the market's archive, if it is there. The log or the disk may have later entries. */
+  /** The history's id and end in the market's archive, if archived. The log or the disk may have later entries. */
   readonly archived?: { readonly id: string; readonly lastIndex: number } | undefined;
-  /** Whether it is known to have all entries of the restore's source. */
+  /** Whether the history is known to have all entries of the restore's source. */
   readonly continuesSource?: boolean;
 }
 
@@ -108,13 +109,13 @@ async function readGivenUpHistory(
   history: ArchivedHistory,
   moment: ReplayedMarket,
   end: NewestState,
-  shared: Position,
+  forkPosition: Position,
 ): Promise<Omit<GivenUpHistory, "commands">> {
   return {
     used: await findUsedNumbers(history, end),
-    changes: await findLaterChanges(moment, end, shared),
-    payments: await findDroppedPayments(end, shared),
-    ...(await findDroppedParcels(moment, end, shared)),
+    changes: await findLaterChanges(moment, end, forkPosition),
+    payments: await findDroppedPayments(end, forkPosition),
+    ...(await findDroppedParcels(moment, end, forkPosition)),
     ranges: accountedForPositionRanges(history.restorations, end.market.position),
     ...(end.problem !== undefined && {
       beyondDamage: await findRequestsBeyondDamage(moment, history, end),
@@ -127,39 +128,41 @@ async function readGivenUpHistory(
  * read, this warns and returns `undefined`, so that the restore can continue.
  */
 export function readRelatedHistory(
-  reading: HistoryReadOptions,
+  options: HistoryReadOptions,
   moment: ReplayedMarket,
   related: RelatedHistory,
 ): Promise<GivenUpHistory | undefined> {
   const { id, location, sharedThrough, givenUpUntilMs } = related;
   // The related market may descend from a copy of the source, which has other changes at the same positions.
-  const isRestored = async (at: number, atMs: number): Promise<boolean> =>
+  const isInRestoredState = async (at: number, atMs: number): Promise<boolean> =>
     at <= sharedThrough && (await timeOfChange(moment, at)) === atMs;
-  return withNewestState(related, reading, async (end) => {
-    const shared = position(await lastSharedPosition(end, isRestored));
-    const read = await readGivenUpHistory(related, moment, end, shared);
+  return withNewestState(related, options, async (end) => {
+    const forkPosition = position(await lastSharedPosition(end, isInRestoredState));
+    const givenUp = await readGivenUpHistory(related, moment, end, forkPosition);
+    // Changes with an origin up to this position were only inherited or carried over by the related market.
     const begunAfter = related.restorations.at(-1)?.resumedAfter ?? 0;
-    const changes = read.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
-    const own = [...changes, ...read.parcels].filter(({ origin }) => origin > begunAfter);
-    const leftOut = own
-      .filter(({ atMs }) => reading.undo?.has(id) || atMs <= givenUpUntilMs)
+    const changes = givenUp.changes.map(({ origin, row }) => ({ origin, atMs: row.at }));
+    const madeByRelated = [...changes, ...givenUp.parcels].filter(({ origin }) => origin > begunAfter);
+    const leftOut = madeByRelated
+      .filter(({ atMs }) => options.undo?.has(id) || atMs <= givenUpUntilMs)
       .map(({ origin }) => origin);
-    const { orders } = await summarizeAfter(end, shared);
-    const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
-    const carried =
-      own.length > leftOut.length
+    const { orders } = await summarizeAfter(end, forkPosition);
+    const damageNotice = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged`;
+    const carriedNotice =
+      madeByRelated.length > leftOut.length
         ? ` Its shipments are applied too, and so are its refunds and cancellations of this market's orders. If it was only a trial, restore again with --undo ${id}.`
         : "";
-    const byHand = reading.servedEarlier?.some((each) => each.id === id)
+    const repeatByHandAdvice = options.servedEarlier?.some((each) => each.id === id)
       ? ""
       : " If it served your customers, repeat its erasures, and its changes of keys, access and webhooks.";
-    reading.warn(
-      `${location} shares this market's history up to position ${shared}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${readable}. It has ${countWithNoun(orders.size, "later order")}. The orders that only it has are neither restored nor listed.${byHand}${carried}`,
+    options.warn(
+      `${location} shares this market's history up to position ${forkPosition}. The restored market skips the order numbers and item ids of that market, and keeps its refused payments${damageNotice}. It has ${countWithNoun(orders.size, "later order")}. The orders that only it has are neither restored nor listed.${repeatByHandAdvice}${carriedNotice}`,
     );
-    const payments = read.payments.filter(({ origin }) => origin <= begunAfter || !reading.undo?.has(id));
-    return { ...read, payments, leftOut, commands: await collectIrreversibleCommands(moment, end, shared) };
+    const payments = givenUp.payments.filter(({ origin }) => origin <= begunAfter || !options.undo?.has(id));
+    const commands = await collectIrreversibleCommands(moment, end, forkPosition);
+    return { ...givenUp, payments, leftOut, commands };
   }).catch((error: Error) => {
-    reading.warn(
+    options.warn(
       `${location} shares a part of this market's history, but cannot be read (${error.message}). Its order numbers may be used again, and its shipments and refunds are unknown.`,
     );
     return undefined;
@@ -168,31 +171,31 @@ export function readRelatedHistory(
 
 /** Reads a history that served customers, which may be the source's own after the restore point. Lists what is dropped. */
 export function readServedHistory(
-  reading: HistoryReadOptions,
+  options: HistoryReadOptions,
   moment: ReplayedMarket,
-  source: ServedHistory,
+  served: ServedHistory,
 ): Promise<GivenUpHistory> {
-  const { warn, dropped, onNewest } = reading;
-  const erasesByName = reading.servedEarlier !== undefined;
-  let shared = moment.market.position;
-  const keep = async (end: NewestState): Promise<GivenUpHistory> => {
+  const { warn, dropped, onNewest } = options;
+  const erasesByName = options.servedEarlier !== undefined;
+  let forkPosition = moment.market.position;
+  const readFromEnd = async (end: NewestState): Promise<GivenUpHistory> => {
     if (end.problem !== undefined) {
       warn(
         `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
       );
     }
-    const fork = source.continuesSource ? undefined : await findFork(moment, source, end);
-    shared = fork?.position ?? shared;
+    const fork = served.continuesSource ? undefined : await findFork(moment, served, end);
+    forkPosition = fork?.position ?? forkPosition;
     for (const warning of fork ? await forkWarnings(moment, end, fork, erasesByName) : []) warn(warning);
     // `collectProtectingCommands` erases customers' data from the state `end`, so the history must be read from that
     // state first.
-    const read = await readGivenUpHistory(source, moment, end, shared);
+    const givenUp = await readGivenUpHistory(served, moment, end, forkPosition);
     const access = collectAccessCommands(moment.market, end.market, fork && { ...fork, warn });
     const hasChangedAccess =
-      fork !== undefined && (await summarizeAfter(end, shared)).kinds.has("access-changed");
-    const erasures = fork && erasesByName ? await findErasures(source, moment, end, fork) : [];
+      fork !== undefined && (await summarizeAfter(end, forkPosition)).kinds.has("access-changed");
+    const erasures = fork && erasesByName ? await findErasures(served, moment, end, fork) : [];
     const { commands, isComplete } = await collectProtectingCommands(
-      source,
+      served,
       moment,
       end,
       dropped,
@@ -208,10 +211,10 @@ export function readServedHistory(
         `Items that were hidden after the restore point are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
       );
     const isAfterFork = (origin: number): boolean =>
-      origin > shared && !isLostPosition(source.restorations, origin);
-    return { ...read, commands, access, hasChangedAccess, erasures, ...(fork && { isAfterFork }) };
+      origin > forkPosition && !isLostPosition(served.restorations, origin);
+    return { ...givenUp, commands, access, hasChangedAccess, erasures, ...(fork && { isAfterFork }) };
   };
-  return withNewestState(source, reading, keep, () => onNewest?.(shared));
+  return withNewestState(served, options, readFromEnd, () => onNewest?.(forkPosition));
 }
 
 /**
@@ -219,13 +222,13 @@ export function readServedHistory(
  * trace of them, if it began before those customers and keys existed. Throws `CommandFailure` if it cannot be read.
  */
 export function readEarlierHistory(
-  reading: HistoryReadOptions,
+  options: HistoryReadOptions,
   moment: ReplayedMarket,
   history: EarlierHistory,
 ): Promise<Protections> {
-  return withNewestState(history, reading, async (end) => {
+  return withNewestState(history, options, async (end) => {
     if (end.problem !== undefined)
-      reading.warn(
+      options.warn(
         `${history.location} cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Repeat its later erasures and revocations.`,
       );
     const { position, nextOrder } = moment.market;

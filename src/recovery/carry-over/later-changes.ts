@@ -33,7 +33,7 @@ export interface LaterChange {
   readonly change: CarriedChange;
   /** The final state of the changed order, in the given-up history where this change was found. */
   readonly source: OrderState;
-  /** All orders of its purchase in that market. */
+  /** All orders of the changed order's purchase, in the same history. */
   readonly sourcePurchase: readonly OrderState[];
   /**
    * The original log position of the earlier change that this one refers to, if any. For example, undoing a shipment
@@ -93,22 +93,22 @@ export async function readPurchase(
  */
 export async function orderSurvivesRestore(moment: ReplayedMarket, { order }: OrderState): Promise<boolean> {
   if (!hasOrder(moment.market, order.number)) return false;
-  const [own] = await moment.store.ordersNumbered([order.number]);
-  return own?.order.position === order.position && own.order.at === order.at;
+  const [restored] = await moment.store.ordersNumbered([order.number]);
+  return restored?.order.position === order.position && restored.order.at === order.at;
 }
 
 /**
  * Finds a given-up history's later changes to orders that already existed at the restore point. A restore would
- * otherwise lose them. `moment` is the market at the restore point. The search starts after `shared`, the last position
+ * otherwise lose them. `moment` is the market at the restore point. The search starts after `forkPosition`, the last position
  * that both markets have in common.
  */
 export async function findLaterChanges(
   moment: ReplayedMarket,
   end: ReplayedMarket,
-  shared: Position,
+  forkPosition: Position,
 ): Promise<readonly LaterChange[]> {
   const found: LaterChange[] = [];
-  for await (const row of readChangesAfter(end, shared)) {
+  for await (const row of readChangesAfter(end, forkPosition)) {
     const change = row.changes.find(isCarried);
     if (change === undefined) continue;
     const order = orderNumberOf(change);
@@ -116,9 +116,9 @@ export async function findLaterChanges(
     const sourcePurchase = await readPurchase(end, order);
     const state = sourcePurchase.find((each) => each.order.number === order);
     if (state === undefined || !(await orderSurvivesRestore(moment, state))) continue;
-    const carrier = carryOverHandlerFor(change);
-    const [referred, name] = [carrier.target?.(change, state), carrier.location?.(change)];
-    const target = referred === undefined ? undefined : (await readChangeOrigins(end, order)).get(referred);
+    const handler = carryOverHandlerFor(change);
+    const [targetAt, name] = [handler.target?.(change, state), handler.location?.(change)];
+    const target = targetAt === undefined ? undefined : (await readChangeOrigins(end, order)).get(targetAt);
     const location = name === undefined ? undefined : findLocation(end.market, name);
     const origin = originalPosition(row);
     found.push({ origin, row, change, source: state, sourcePurchase, target, location });

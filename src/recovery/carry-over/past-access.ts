@@ -1,6 +1,7 @@
 /**
- * Keeps a restore from carrying over an erasure that access control refused. The log has such commands too, without
- * their outcome. The feed has every change of keys and access, so the decision can be made again without a replay.
+ * Keeps a restore from carrying over an erasure that access control refused. The log has refused commands too, without
+ * their outcome. The feed has every change of keys and access, so access control (`schema.gate`) can decide again
+ * without a replay.
  */
 import { schema } from "../../app/schema.ts";
 import { position } from "../../lib/units.ts";
@@ -11,22 +12,22 @@ import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts"
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 
 /**
- * Returns a function that tells whether the command at a position between `moment` and `newest` was admitted. Call it
+ * Returns a function that tells whether the command at a position between `moment` and `end` was admitted. Call it
  * with ascending positions, because it reads the feed only once.
  */
 export function createAdmissionCheck(
   moment: Market,
-  newest: ReplayedMarket,
-): (command: AnyCommand, at: number) => Promise<boolean> {
+  end: ReplayedMarket,
+): (command: AnyCommand, commandPosition: number) => Promise<boolean> {
   const { gate } = schema;
-  const later: AnyChange[] = [];
+  const accessChanges: AnyChange[] = [];
   let readThrough = moment.position;
-  return async (command, at) => {
+  return async (command, commandPosition) => {
     if (gate === undefined) return true;
-    const before = { store: newest.store, market: { position: position(at - 1) } };
-    for await (const { changes } of readChangesAfter(before, readThrough))
-      later.push(...changes.filter(({ kind }) => gate.changes.some(({ name }) => name === kind)));
-    readThrough = before.market.position;
-    return gate.admits(moment, command, later);
+    const beforeCommand = { store: end.store, market: { position: position(commandPosition - 1) } };
+    for await (const { changes } of readChangesAfter(beforeCommand, readThrough))
+      accessChanges.push(...changes.filter(({ kind }) => gate.changes.some(({ name }) => name === kind)));
+    readThrough = beforeCommand.market.position;
+    return gate.admits(moment, command, accessChanges);
   };
 }

@@ -43,13 +43,13 @@ export interface DroppedHistorySink {
   command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
 }
 
-/** Returns the commands that give the restored `market` the access settings, keys and webhooks that `newest` has left. */
+/** Returns the commands that give the restored `market` the access settings, keys and webhooks of the state `end`. */
 export const collectAccessCommands = (
   market: Market,
-  newest: Market,
+  end: Market,
   fork?: RewindFork,
 ): readonly AnyCommand[] =>
-  featureRestoreHooks.flatMap(({ carryOver }) => carryOver?.(market, newest, fork) ?? []);
+  featureRestoreHooks.flatMap(({ carryOver }) => carryOver?.(market, end, fork) ?? []);
 
 const commandsToRepeat = (market: Market, command: AnyCommand, fork?: RewindFork): readonly AnyCommand[] =>
   featureRestoreHooks.flatMap(({ repeat }) => repeat?.(market, command, fork) ?? []);
@@ -57,21 +57,21 @@ const commandsToRepeat = (market: Market, command: AnyCommand, fork?: RewindFork
 /**
  * Collects the commands from after the restore point that protect the market or its customers, such as erasures. The
  * restored market must repeat them. In the result, `isComplete` says whether all later entries could be read. Erasures
- * found after a damaged part of the archive are also applied to `newest`, the replay of the newest state.
+ * found after a damaged part of the archive are also applied to `end`, the replay of the newest state.
  */
 export async function collectProtectingCommands(
   archive: ArchivedMarket,
   moment: ReplayedMarket,
-  newest: ReplayedMarket,
+  end: ReplayedMarket,
   dropped: DroppedHistorySink | undefined,
   fork?: Fork & RewindFork,
 ): Promise<{ readonly commands: readonly AnyCommand[]; readonly isComplete: boolean }> {
   const { market } = moment;
-  const [replayedThrough, through] = [newest.last.index, newest.market.position];
-  const wasAdmitted = createAdmissionCheck(market, newest);
-  let at: number = market.position;
+  const [lastReplayedIndex, through] = [end.last.index, end.market.position];
+  const wasAdmitted = createAdmissionCheck(market, end);
+  let commandPosition: number = market.position;
   const commands: AnyCommand[] = [];
-  const isKept = (command: AnyCommand): boolean =>
+  const survivesRestore = (command: AnyCommand): boolean =>
     !fork && featureRestoreHooks.some(({ keeps }) => keeps?.(market, command));
   let isComplete = true;
   for await (const entry of readEntriesAfter(archive, (fork ?? moment.last).index)) {
@@ -79,22 +79,24 @@ export async function collectProtectingCommands(
       isComplete = false;
       continue;
     }
-    const isReplayed = entry.index <= replayedThrough;
+    const isReplayed = entry.index <= lastReplayedIndex;
     for (const command of entry.commands) {
-      at++;
+      commandPosition++;
       // After a gap, damage or fork, a command's outcome is unknown. Repeating it is safer than bringing erased data back.
       const isOutcomeKnown = isComplete && isReplayed && !fork;
       for (const repeated of commandsToRepeat(market, command, fork))
-        if (!isOutcomeKnown || (await wasAdmitted(command, at))) commands.push(repeated);
-      if (!isReplayed) await applyProtectingCommands(newest, commandsToRepeat(newest.market, command));
+        if (!isOutcomeKnown || (await wasAdmitted(command, commandPosition))) commands.push(repeated);
+      // The dropped orders are listed from `end`, so erasures that its replay did not reach must apply there too.
+      if (!isReplayed) await applyProtectingCommands(end, commandsToRepeat(end.market, command));
       const { from, changes } = schema.kindOf(command);
-      if (from === "client" && (!isReplayed || (changes.length === 0 && !isKept(command))))
-        dropped?.command(command, entry.at, isReplayed);
+      if (from !== "client") continue;
+      const isDroppedOutsideFeed = !isReplayed || (changes.length === 0 && !survivesRestore(command));
+      if (isDroppedOutsideFeed) dropped?.command(command, entry.at, isReplayed);
     }
   }
   // Now add the commands that repeat irreversible changes, such as refused payments. They come last so that the
   // customer erasures collected above do not affect the rows that they create.
-  for await (const rows of readChangePages(newest.store, { after: (fork ?? market).position, through })) {
+  for await (const rows of readChangePages(end.store, { after: (fork ?? market).position, through })) {
     dropped?.changes(rows);
     commands.push(...(await commandsForIrreversibleChanges(moment, decodeChanges(rows))));
   }
@@ -102,9 +104,9 @@ export async function collectProtectingCommands(
 }
 
 /** The names of the items that are visible at the restore point, and hidden in the newest state. */
-export const itemsHiddenLater = (moment: Market, newest: Market): readonly string[] =>
+export const itemsHiddenLater = (moment: Market, end: Market): readonly string[] =>
   moment.items.flatMap((item, i) => {
-    const later = newest.items[i];
+    const later = end.items[i];
     return item && later && isHidden(later) && !isHidden(item) ? [item.name] : [];
   });
 
@@ -136,13 +138,13 @@ async function commandsForIrreversibleChanges(
 ): Promise<readonly AnyCommand[]> {
   const commands: AnyCommand[] = [];
   for (const change of changes) {
-    const final = irreversibleChangeHandlers.get(change.kind);
-    if (final === undefined) continue;
-    const key = final.change.key?.(change);
-    const own: AnyChange[] = [];
+    const handler = irreversibleChangeHandlers.get(change.kind);
+    if (handler === undefined) continue;
+    const key = handler.change.key?.(change);
+    const existing: AnyChange[] = [];
     if (key !== undefined)
-      for await (const row of readChangesAfter(moment, position(0), { key })) own.push(...row.changes);
-    const command = final.keep(change, own);
+      for await (const row of readChangesAfter(moment, position(0), { key })) existing.push(...row.changes);
+    const command = handler.keep(change, existing);
     if (command !== undefined) commands.push(command);
   }
   return commands;

@@ -91,9 +91,9 @@ export async function replayToRestorePoint(
   store: Store,
 ): Promise<ReplayedMarket> {
   const { problem, ...replayed } = await replayArchive(archive, copy, untilMs, store);
-  const isEarlier = ({ first, atMs }: Segment): boolean =>
+  const showsClockSetBack = ({ first, atMs }: Segment): boolean =>
     first > replayed.last.index && atMs > 0 && atMs <= untilMs - clockStepMsMin / 2;
-  if (problem === undefined && archive.inventory.segments.some(isEarlier))
+  if (problem === undefined && archive.inventory.segments.some(showsClockSetBack))
     warn(
       `The market's clock passed ${isoTime(untilMs)}, and was then set back. The restore ends where it first passed that time, and drops all later changes, even those that show an earlier time.`,
     );
@@ -176,6 +176,7 @@ function withoutKnownChanges(
   const carried = maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough));
   const leftOut = new Set(histories.flatMap((history) => history.leftOut ?? []));
   return histories.map(({ changes, parcels, payments, ...history }) => {
+    // After a fork, the restored market has other changes at the same positions. There, only `carried` proves a change known.
     const isDue = ({ origin }: { readonly origin: number }): boolean =>
       !rangesContain(history.isAfterFork?.(origin) ? carried : known, origin) && !leftOut.has(origin);
     return {
@@ -237,37 +238,38 @@ async function readGivenUpHistories(
 ) {
   const { archive, untilMs, related = [], served, servedEarlier, isTemporary } = restore;
   const { cluster, restorations } = copy.backup.origin;
-  // Going back to another history must not dispute again what the one that served had given up.
+  // On a way back, what `served` had given up stays given up. Otherwise those histories would refuse the next start.
   const inherited = served && servedEarlier ? served.restorations.map((each) => each.accepted ?? {}) : [];
   const accepted = {
     ...maxPerKey([restore.accepted ?? {}, ...inherited]),
     [archive.timeline?.id ?? cluster]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
     ...(served?.archived && { [served.archived.id]: served.archived.lastIndex }),
   };
-  // The files of dropped orders describe one history.
+  // Only one history's dropped orders are listed: those of `served`, or else the source's.
   const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
-  const own = { ...archive, restorations, continuesSource: true };
-  const hasRest = untilMs !== untilNewest && !served?.continuesSource;
-  const rest = hasRest ? await readServedHistory(served ? unlisted : restore, moment, own) : undefined;
-  const last = served && (await readServedHistory(restore, moment, served));
+  const source = { ...archive, restorations, continuesSource: true };
+  // The source's tail is its part after the restore point. If `served` continues the source, it includes that tail.
+  const readsTail = untilMs !== untilNewest && !served?.continuesSource;
+  const tail = readsTail ? await readServedHistory(served ? unlisted : restore, moment, source) : undefined;
+  const servedLast = served && (await readServedHistory(restore, moment, served));
   const earlier: Protections[] = [];
   for (const history of servedEarlier ?? []) earlier.push(await readEarlierHistory(restore, moment, history));
-  const read: (GivenUpHistory | undefined)[] = [rest, last].filter((history) => history !== undefined);
-  const isWhole = (history?: GivenUpHistory): boolean =>
+  const read: (GivenUpHistory | undefined)[] = [tail, servedLast].filter((history) => history !== undefined);
+  const wasReadToEnd = (history?: GivenUpHistory): boolean =>
     history !== undefined && history.beyondDamage === undefined;
   for (const other of related) {
     const history = await readRelatedHistory(restore, moment, other);
     read.push(history);
     // A related market was created by an earlier restore. If that happened after the restore point, the operator has
     // implicitly chosen to drop all its sales, so record their loss as accepted.
-    if (isWhole(history) && other.restorations.some((each) => restoredAtMs(each) > untilMs))
+    if (wasReadToEnd(history) && other.restorations.some((each) => restoredAtMs(each) > untilMs))
       accepted[other.id] = lastArchivedIndex(other.inventory);
   }
   return {
     histories: read.filter((history) => history !== undefined),
-    access: mergeAccessCommands(rest, last, earlier, restore.warn),
-    erasures: [last, ...earlier].flatMap((history) => history?.erasures ?? []),
+    access: mergeAccessCommands(tail, servedLast, earlier, restore.warn),
+    erasures: [servedLast, ...earlier].flatMap((history) => history?.erasures ?? []),
     accepted,
-    isComplete: read.every(isWhole),
+    isComplete: read.every(wasReadToEnd),
   };
 }

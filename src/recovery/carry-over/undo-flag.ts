@@ -2,6 +2,8 @@
 import { changeGroups } from "../../app/carried-changes.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 
+const orderNumberOrMarketId = /^(0|[1-9]\d{0,14}|[0-9a-f]{32})$/;
+
 /**
  * Returns the words given to `--undo`: kinds of change such as "refunds", order numbers, and market ids. Throws
  * `CommandFailure` for anything else.
@@ -9,7 +11,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 export function parseUndoFlag(values: readonly string[]): ReadonlySet<string> {
   const words = values.flatMap((value) => value.split(",")).map((word) => word.trim());
   const invalid = words.find(
-    (word) => !changeGroups.some((group) => group === word) && !/^(0|[1-9]\d{0,14}|[0-9a-f]{32})$/.test(word),
+    (word) => !changeGroups.some((group) => group === word) && !orderNumberOrMarketId.test(word),
   );
   if (invalid === undefined) return new Set(words);
   throw usageFailure(

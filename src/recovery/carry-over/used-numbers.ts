@@ -45,17 +45,17 @@ export interface UsedNumbers {
 export async function findUsedNumbers(archive: ArchivedMarket, end: ReplayedMarket): Promise<UsedNumbers> {
   let nextOrder: number = newOrderNumber(end.market);
   let lastItem = end.market.items.length;
-  let unread = 0;
+  let unreadableEntries = 0;
   for await (const entry of readEntriesAfter(archive, end.last.index)) {
     if ("missing" in entry) {
-      unread += entry.missing;
+      unreadableEntries += entry.missing;
       continue;
     }
     nextOrder += entry.commands.filter((each) => schema.kindOf(each).changes.includes(orderPlaced)).length;
     lastItem += entry.commands.filter(({ kind }) => kind === "add-item").length;
   }
   return {
-    nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadableOrdersSkippedMax),
+    nextOrder: nextOrder + Math.min(unreadableEntries * ordersPerEntryMax, unreadableOrdersSkippedMax),
     lastItem,
   };
 }
@@ -69,13 +69,13 @@ export function commandsToSkipUsedNumbers(
   const next = orderNumber(Math.max(0, ...used.map(({ nextOrder }) => nextOrder)));
   const commands: Command[] = next > newOrderNumber(market) ? [{ kind: "skip-orders", next }] : [];
   const lastItem = Math.max(0, ...used.map((each) => each.lastItem));
-  const room = Math.max(market.items.length, Math.floor(placeholderItemShareMax * market.rules.itemsMax));
-  if (lastItem > room)
+  const idMax = Math.max(market.items.length, Math.floor(placeholderItemShareMax * market.rules.itemsMax));
+  if (lastItem > idMax)
     warn(
-      `The market is near its limit of items, so ids above ${room}, which belonged to items that the restore dropped, may be given to new items. Look items up by name or sku instead of by id.`,
+      `The market is near its limit of items, so ids above ${idMax}, which belonged to items that the restore dropped, may be given to new items. Look items up by name or sku instead of by id.`,
     );
-  const last = Math.min(lastItem, room);
-  for (let count = market.items.length; count < last; count += itemsPerSkipCommand)
-    commands.push({ kind: "skip-items", through: Math.min(last, count + itemsPerSkipCommand) });
+  const lastSkippedId = Math.min(lastItem, idMax);
+  for (let count = market.items.length; count < lastSkippedId; count += itemsPerSkipCommand)
+    commands.push({ kind: "skip-items", through: Math.min(lastSkippedId, count + itemsPerSkipCommand) });
   return commands;
 }

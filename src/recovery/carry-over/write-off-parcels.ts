@@ -73,16 +73,17 @@ export async function writeOffParcels(
   const { market } = restored;
   const parcels = [...dropped.parcels];
   for (const [later, outcome] of outcomes) {
-    const excess = outcome === "conflict" && (await findUnrecordedParcel(restored, later));
-    if (excess) parcels.push(excess);
+    const unrecorded = outcome === "conflict" && (await findUnrecordedParcel(restored, later));
+    if (unrecorded) parcels.push(unrecorded);
   }
   if (parcels.length === 0) return { units: 0, endedHolds: 0, uncarried: [] };
   await applyRestoreCommands(restored, endExpiredHolds(market));
+  // This map is live: it shrinks as holds end.
   const active = activeHolds(market);
   const holdsBefore = active.size;
   for (const { hold } of parcels)
     if (hold !== undefined) await applyRestoreCommands(restored, endHold(market, hold));
-  const all = parcels.flatMap((parcel) =>
+  const writeOffs = parcels.flatMap((parcel) =>
     parcel.parts.map((part) => ({ ...part, parcel, left: part.quantity })),
   );
 
@@ -91,23 +92,24 @@ export async function writeOffParcels(
     ({ hold }) => applyRestoreCommands(restored, endHold(market, hold)),
   );
   const byShelf = Map.groupBy(abandoned, ({ id, location = defaultLocation }) => `${id} ${location}`);
-  for (const shortage of all)
+  for (const shortage of writeOffs)
     for (const location of shortage.locations)
       await coverShortage(restored, shortage, [location], byShelf.get(`${shortage.id} ${location}`));
 
-  const uncovered = all.filter(({ left }) => left > 0);
-  const others = releasableHeldUnits([...active.values()], ({ hold }) =>
+  const uncovered = writeOffs.filter(({ left }) => left > 0);
+  const anyHeld = releasableHeldUnits([...active.values()], ({ hold }) =>
     applyRestoreCommands(restored, withdrawHold(market, hold)),
   );
+  // `coverShortage` releases from the end, so this lists places 5, 4 and 3.
   const byItem = Map.groupBy(
-    [...others, ...unitsOfUndoneChanges(restored, outcomes), ...abandoned],
+    [...anyHeld, ...unitsOfUndoneChanges(restored, outcomes), ...abandoned],
     ({ id }) => id,
   );
   for (const shortage of uncovered)
     await coverShortage(restored, shortage, sellingLocations(restored, shortage.id), byItem.get(shortage.id));
 
   return {
-    units: all.reduce((sum, { quantity, left }) => sum + quantity - left, 0),
+    units: writeOffs.reduce((sum, { quantity, left }) => sum + quantity - left, 0),
     endedHolds: holdsBefore - active.size,
     uncarried: Array.from(
       Map.groupBy(uncovered, ({ parcel }) => parcel),
@@ -152,16 +154,8 @@ async function writeOffFreeUnits(
   const units = Math.min(left, stockAt(itemWithId(restored.market, id), location).quantity);
   if (units === 0) return;
   const by = { note: `Shipped with order ${parcel.order} before a restore` };
-  if (
-    await applyRestoreCommand(restored, {
-      kind: "edit-item",
-      item: { kind: "id", id },
-      location,
-      delta: -units,
-      by,
-    })
-  )
-    shortage.left -= units;
+  const writeOff = { kind: "edit-item", item: { kind: "id", id }, location, delta: -units, by };
+  if (await applyRestoreCommand(restored, writeOff)) shortage.left -= units;
 }
 
 const releasableHeldUnits = (

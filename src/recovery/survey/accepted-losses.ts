@@ -1,7 +1,7 @@
 /**
  * Stores which histories the operator has given up, for later surveys: `ID` for a whole history, or `ID@INDEX` up to a
- * log index. They are kept where the log is, so that an empty host finds them, and an earlier copy of the market does
- * not.
+ * log index. These decisions are stored with the log: on the engine, or else in the data directory. So a host with an
+ * empty disk finds them on the engine, and a copy of the market from before a decision does not have it.
  */
 import { join } from "node:path";
 import { writeDurably } from "../../lib/files/durable-file.ts";
@@ -11,7 +11,7 @@ import { loadEngineAccess, type StartContext } from "./start-context.ts";
 type Place = Pick<StartContext, "data" | "engineUrl">;
 
 const pathIn = (data: string): string => join(data, "accepted-losses");
-const readKeys = (data: string): readonly string[] => readTextFile(pathIn(data))?.split("\n") ?? [];
+const readKeysFromFile = (data: string): readonly string[] => readTextFile(pathIn(data))?.split("\n") ?? [];
 /** A decision holds for one market: the one with this id, or the one that is about to be created. */
 const prefixOf = (cluster = "new"): string => `accepted/${cluster}/`;
 
@@ -19,7 +19,7 @@ export async function readAccepted({ data, engineUrl }: Place, cluster?: string)
   const prefix = prefixOf(cluster);
   const keys =
     engineUrl === undefined
-      ? readKeys(data)
+      ? readKeysFromFile(data)
       : (await (await loadEngineAccess()).withEngine(engineUrl, (engine) => engine.records(prefix))).keys();
   return [...keys].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
 }
@@ -32,7 +32,7 @@ export async function storeAccepted(
   const keys = accepts.map((each) => prefixOf(cluster) + each);
   if (keys.length === 0) return;
   if (engineUrl === undefined)
-    return writeDurably(pathIn(data), [...new Set([...readKeys(data), ...keys])].join("\n"));
+    return writeDurably(pathIn(data), [...new Set([...readKeysFromFile(data), ...keys])].join("\n"));
   await (await loadEngineAccess()).withEngine(engineUrl, async (engine) => {
     for (const key of keys) await engine.addRecord(key, new Date().toISOString());
   });

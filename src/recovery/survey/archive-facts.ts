@@ -28,6 +28,7 @@ const statTimeoutMs = 1_000;
 
 type ArchiveFacts = Pick<Survey, "findings" | "earlier"> & Pick<Facts, "archive" | "histories">;
 
+/** `data` is absent if there is no market yet. With `isThorough`, the archive is also searched for unrecorded forks. */
 export async function examineArchive(
   survey: Survey,
   data: LocalData | undefined,
@@ -41,28 +42,31 @@ export async function examineArchive(
     ? openArchiveNotes(start.data)
     : objectsInFolder(new DirectoryObjects(start.data), "no-notes.tmp/");
   const common = { notes, name, ignored, data, isThorough };
-  const compare = async (place: string): Promise<readonly ComparisonFinding[]> =>
-    await compareArchive({ ...common, storage: openArchiveWithTimeout(place), location: place });
-  const used = await lastArchiveDirectory(start.data);
-  const previous = (await readStartNote(notes))?.location ?? used ?? location;
-  const findings =
-    used !== location && (await isNewArchiveDirectory(location)) ? [] : await compare(location);
+  const compare = async (archive: string): Promise<readonly ComparisonFinding[]> =>
+    await compareArchive({ ...common, storage: openArchiveWithTimeout(archive), location: archive });
+  const lastUsedDirectory = await lastArchiveDirectory(start.data);
+  const lastStartLocation = (await readStartNote(notes))?.location ?? lastUsedDirectory ?? location;
+  // A directory that was used before and is missing now is probably not mounted, which the comparison must report.
+  const isYetToBeCreated = lastUsedDirectory !== location && (await isNewArchiveDirectory(location));
+  const findings = isYetToBeCreated ? [] : await compare(location);
   // A newly configured archive contains no sales yet, so the previous archive is checked one last time.
-  const earlier = previous === location ? [] : await compare(previous).catch(ignoreMissingCredentials);
-  const { archive, successors } = await examineEnds(survey, findings);
+  const earlier =
+    lastStartLocation === location ? [] : await compare(lastStartLocation).catch(ignoreMissingCredentials);
+  const { archive, restoresThatRan } = await checkForAutoRestore(survey, findings);
   const histories = [...findings, ...earlier]
     .filter(({ of }) => of !== "archive")
-    .map((finding) => toHistory(finding, successors.includes(finding)));
+    .map((finding) => toHistory(finding, restoresThatRan.includes(finding)));
   return { archive, histories, findings, earlier };
 }
 
 /** Returns the end of each history by its location, as values of `--ignore-archived`. What cannot be listed is left out. */
 export async function listHistoryEnds(archive: string): Promise<ReadonlyMap<string, readonly string[]>> {
   const ends = new Map<string, readonly string[]>();
+  const isThorough = true;
   for (const folder of await listWholeFolders(openArchiveWithTimeout(archive), archive).catch(() => []))
-    for (const { id, location, objects } of await splitIntoHistories(folder, true).catch(() => [])) {
+    for (const { id, location, objects } of await splitIntoHistories(folder, isThorough).catch(() => [])) {
       const end = await listArchiveEnd(objects, 0).catch(() => undefined);
-      // The mark still names the history after a fork has changed its id.
+      // A later fork changes the history's id, so the end is also listed under the mark of its last segment.
       if (end)
         ends.set(
           location,
@@ -92,10 +96,12 @@ export async function relateHistories(
   return await Promise.all(facts.histories.map(relate));
 }
 
+/** `hasRun` is set for a restore of this market that ran later than the market itself. */
 function toHistory(
   { id, location, of, verdict, end, acceptWhole, isForked }: ComparisonFinding,
   hasRun: boolean,
 ): History {
+  // `unrelated` means that an unrelated market of the same name may have sold. The local market lacks those sales too.
   const kind = verdict.kind === "unrelated" ? "missing" : verdict.kind;
   const accept = acceptWhole ?? `${id}@${end}`;
   const isContinued = of === "own" && kind === "clear" && !isForked;
@@ -103,32 +109,33 @@ function toHistory(
 }
 
 /**
- * For hosts that restore themselves, finds out whether the archive reaches the log, and which restores of the market
- * have run since it did. An orchestrator revives a replaced market without anybody reading a warning.
+ * Reports whether the archive was readable. For `--auto-restore` on an engine, also checks that the archive reaches the
+ * log's beginning, and finds the restores of this market that ran later than the market itself. Those must refuse the
+ * start, because an orchestrator would revive the replaced market without anybody reading a warning.
  */
-async function examineEnds(
+async function checkForAutoRestore(
   { start, record }: Survey,
   findings: readonly ComparisonFinding[],
-): Promise<{ readonly archive: Facts["archive"]; readonly successors: readonly ComparisonFinding[] }> {
-  const successors: ComparisonFinding[] = [];
+): Promise<{ readonly archive: Facts["archive"]; readonly restoresThatRan: readonly ComparisonFinding[] }> {
+  const restoresThatRan: ComparisonFinding[] = [];
   if (findings.some(({ of, verdict }) => of !== "other" && verdict.kind === "unchecked"))
-    return { archive: "unreadable", successors };
-  if (record === undefined || !start.autoRestores) return { archive: "read", successors };
+    return { archive: "unreadable", restoresThatRan };
+  if (record === undefined || !start.autoRestores) return { archive: "read", restoresThatRan };
   try {
-    const own = findings.find(({ of }) => of === "own")?.objects;
-    const ownEnd = own && (await listArchiveEnd(own, record.last));
+    const ownObjects = findings.find(({ of }) => of === "own")?.objects;
+    const ownEnd = ownObjects && (await listArchiveEnd(ownObjects, record.last));
     for (const finding of findings) {
       const { verdict, objects, end = 0 } = finding;
       if (verdict.kind !== "clear" || !verdict.isNewerRestore || !objects || !ownEnd) continue;
-      // A full copy alone may be that of an interrupted `recover`.
+      // Only log segments prove that a restore ran: an interrupted `recover` also leaves a full copy.
       const ranUntilMs = lastArchivedTimeMs({ ...(await listArchiveEnd(objects, end)), copies: [] });
-      if (ranUntilMs > lastArchivedTimeMs(ownEnd)) successors.push(finding);
+      if (ranUntilMs > lastArchivedTimeMs(ownEnd)) restoresThatRan.push(finding);
     }
-    const isShort = (ownEnd ? lastArchivedIndex(ownEnd) : 0) < record.base.index;
-    return { archive: isShort ? "short-of-log" : "read", successors };
+    const endsBeforeLog = (ownEnd ? lastArchivedIndex(ownEnd) : 0) < record.base.index;
+    return { archive: endsBeforeLog ? "short-of-log" : "read", restoresThatRan };
   } catch (error) {
     if (!(error instanceof ArchiveFailure)) throw error;
-    return { archive: "unreadable", successors };
+    return { archive: "unreadable", restoresThatRan };
   }
 }
 

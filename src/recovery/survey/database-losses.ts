@@ -18,7 +18,12 @@ import {
 import { StoreDamage, storeFile } from "../../storage/sqlite/file/damage.ts";
 import type { Digest } from "../../storage/store/port.ts";
 
-type Warn = (message: string) => void;
+/** Asks to open each database as its replica would. The caller must hold the lock of the data directory. */
+interface OpenCheck {
+  /** Whether to check all rows too, which is too slow for a start. */
+  readonly scrubs: boolean;
+  warn(message: string): void;
+}
 
 /**
  * Returns the files of all replicas. Returns none if the log is in etcd or PostgreSQL, because another host, currently
@@ -33,34 +38,29 @@ export async function lostDatabaseAdvice(market: Deployment): Promise<string | u
   return losses && formatRecoveryAdvice(losses, market);
 }
 
-/**
- * Says why each database is unusable, if all are. With `warn`, it also opens them as their replicas would, which needs
- * the lock of the data directory. With `scrubs`, it then checks all their rows, which is too slow for a start.
- */
+/** Says why each database is unusable. Returns `undefined` if any is usable. */
 export const findDatabaseLosses = (
   data: string,
-  warn?: Warn,
-  scrubs = false,
+  check?: OpenCheck,
 ): Promise<readonly DatabaseLoss[] | undefined> =>
   findLossOnAllReplicas(
     embeddedLogReplicas(data),
     async (files) =>
-      (await findDatabaseLoss(files.directory)) ?? (warn && (await detectDamageOnOpen(files, warn, scrubs))),
+      (await findDatabaseLoss(files.directory)) ?? (check && (await detectDamageOnOpen(files, check))),
   );
 
 /** Detects database damage before the replica starts, so that this run of `up` can repair it. */
 async function detectDamageOnOpen(
   { directory, identity }: ReplicaFiles,
-  warn: Warn,
-  scrubs: boolean,
+  { warn, scrubs }: OpenCheck,
 ): Promise<DatabaseLoss | undefined> {
   const isCompacted = (await readLastCompactedIndex(directory)) > 0;
-  // Without its log, even a damaged database is the best that the replica has.
-  if (
-    !isCompacted &&
-    !(scrubs && existsSync(storeFile(directory)) && (await hasLog({ directory, identity })))
-  )
-    return undefined;
+  // A replica with an uncompacted log can refill its database by itself, so only a scrub examines that database.
+  if (!isCompacted) {
+    if (!scrubs || !existsSync(storeFile(directory))) return undefined;
+    // If the log is lost, even a damaged database is the best that the replica has.
+    if (!(await hasLog({ directory, identity }))) return undefined;
+  }
   const { openSqliteStore } = await import("../../storage/sqlite/open-sqlite-store.ts");
   try {
     const { store } = await openSqliteStore({

@@ -5,6 +5,7 @@ import { originOf } from "../../processes/inspection/market-origin.ts";
 import type { LocalData } from "../../storage/archive/comparison/compare-folder.ts";
 import { readLocalHistory } from "../../storage/archive/comparison/local-history.ts";
 import { summarizeIfNameMatches } from "../../storage/archive/reading/earlier-markets.ts";
+import type { MarketSummary } from "../../storage/archive/reading/market-summary.ts";
 import { isDisputed } from "../plan/plan.ts";
 import { readAccepted } from "./accepted-losses.ts";
 import { examineArchive, listHistoryEnds, relateHistories } from "./archive-facts.ts";
@@ -17,18 +18,19 @@ function once<Value>(compute: () => Promise<Value>): () => Promise<Value> {
   return () => (value ??= compute());
 }
 
+/** Completes the `basic` survey of survey-sources.ts. Archived histories are replayed in the directory `scratch`. */
 export function examineSources(
   basic: Survey,
   { by, isRunning, say, scratch }: Inquiry & { readonly scratch: string },
 ): Promise<Survey> {
   const { start, cluster, record } = basic;
   const isThorough = by === "recover";
-  // Watching a stopped market takes seconds, so an ordinary start does not ask.
-  const runs = once(async () => {
+  // It takes seconds to see that no leader writes to the engine, so this check runs only on demand.
+  const isMarketRunning = once(async () => {
     if (isRunning !== undefined || start.engineUrl === undefined || !record) return isRunning === true;
     return (await (await loadEngineAccess()).pollForLeaderActivity(start.engineUrl, record)) === true;
   });
-  return withLocalReplicas(basic, isThorough, async (local) => {
+  return withLocalReplicas(basic, { readsWholeLog: isThorough }, async (local) => {
     const { replicas, newest, disk } = local;
     const scratchFor = ({ id, location }: { readonly id: string; readonly location: string }): string => {
       say(`replaying ${location} to see whether it has sales that this market lacks`);
@@ -39,15 +41,15 @@ export function examineSources(
       replicas,
       recentIndex: Math.max(record?.last ?? 0, newest?.database?.index ?? 0),
       ifStopped: once(async () =>
-        (await runs()) ? undefined : { history: await readLocalHistory(replicas), scratchFor },
+        (await isMarketRunning()) ? undefined : { history: await readLocalHistory(replicas), scratchFor },
       ),
     };
     const ignored = [...new Set([...start.ignored, ...(await readAccepted(start, cluster?.file.cluster))])];
-    // The ends are listed first, so that every sale before them is compared and counted.
-    const listed = isThorough && start.location ? await listHistoryEnds(start.location) : undefined;
+    // A choice gives histories up as far as these ends. Listing them before the comparison leaves no such sale uncounted.
+    const endsByLocation = isThorough && start.location ? await listHistoryEnds(start.location) : undefined;
     const { findings, earlier, ...archived } = await examineArchive({ ...basic, ignored }, data, isThorough);
-    const matters = isThorough || archived.histories.some(isDisputed);
-    const log = matters && (await runs()) ? "running" : basic.facts.log;
+    const needsRunningCheck = isThorough || archived.histories.some(isDisputed);
+    const log = needsRunningCheck && (await isMarketRunning()) ? "running" : basic.facts.log;
     const isMinority = by !== "up" && (await lacksMajority(basic));
     const facts = { ...basic.facts, ...archived, disk, log, lacksMajority: isMinority };
     const newestReplica = newest && basename(newest.directory);
@@ -55,19 +57,25 @@ export function examineSources(
     if (!isThorough) return survey;
     const { countContents } = await import("./count-contents.ts");
     const compared = facts.histories.filter(({ verdict }) => verdict !== "unchecked");
-    const ends = compared.flatMap(({ location }) => listed?.get(location) ?? []);
-    const summaries = findings.map(async ({ objects, verdict, of, isForked, ...folder }) =>
-      objects && verdict.kind === "clear" && (of === "other" || isForked)
-        ? await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined)
-        : undefined,
-    );
-    const related = { ...facts, histories: await relateHistories(survey, listed) };
-    const contents = await countContents({ ...survey, facts: related }, local, scratch, say);
+    const ends = compared.flatMap(({ location }) => endsByLocation?.get(location) ?? []);
+    const summaries = summarizeOtherHistories(survey);
+    const factsWithRelations = { ...facts, histories: await relateHistories(survey, endsByLocation) };
+    const contents = await countContents({ ...survey, facts: factsWithRelations }, local, scratch, say);
     return {
       ...survey,
       ends,
-      summaries: (await Promise.all(summaries)).filter((each) => each !== undefined),
-      facts: { ...related, contents },
+      summaries: await summaries,
+      facts: { ...factsWithRelations, contents },
     };
   });
+}
+
+/** Summarizes the histories that the market does not continue, and of which no sales are missing. */
+async function summarizeOtherHistories({ findings, start }: Survey): Promise<readonly MarketSummary[]> {
+  const summaries = findings.map(async ({ objects, verdict, of, isForked, ...folder }) => {
+    const isOtherHistory = of === "other" || isForked;
+    if (!objects || !isOtherHistory || verdict.kind !== "clear") return undefined;
+    return await summarizeIfNameMatches({ ...folder, objects }, start.name).catch(() => undefined);
+  });
+  return (await Promise.all(summaries)).filter((each) => each !== undefined);
 }

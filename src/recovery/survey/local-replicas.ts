@@ -32,64 +32,72 @@ export interface LocalReplicas {
   readonly newest: LocalReplica | undefined;
 }
 
-/** With `readsWholeLog`, a log also counts as lost if it ends before a position that this host has seen. */
+/**
+ * Keeps the databases open while `use` runs. The disk is `ahead-of-log` if no log continues the newest database. With
+ * `readsWholeLog`, a log must also reach the highest position that this host has seen.
+ */
 export async function withLocalReplicas<Result>(
   { start: { data, engineUrl }, cluster, facts }: Survey,
-  readsWholeLog: boolean,
+  { readsWholeLog }: { readonly readsWholeLog: boolean },
   use: (local: LocalReplicas) => Promise<Result>,
 ): Promise<Result> {
   if (cluster === undefined) return await use({ disk: facts.disk, replicas: [], newest: undefined });
-  const sharedLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
-  const own = replicasOf(cluster.file).map(({ id }): LocalReplica => {
+  const engineLog = engineUrl === undefined ? undefined : externalLogReader(engineUrl);
+  const hostReplicas = replicasOf(cluster.file).map(({ id }): LocalReplica => {
     const identity = { cluster: cluster.file.cluster, replica: replicaId(id) };
     const files = { directory: join(data, orderReplicaName(id)), identity };
-    return { ...files, readLog: sharedLog ?? fileLogReader(files), database: openDatabase(files.directory) };
+    return { ...files, readLog: engineLog ?? fileLogReader(files), database: openDatabase(files.directory) };
   });
   try {
-    const [newest] = own.toSorted((a, b) => (b.database?.index ?? 0) - (a.database?.index ?? 0));
+    const [newest] = hostReplicas.toSorted((a, b) => (b.database?.index ?? 0) - (a.database?.index ?? 0));
     const database = facts.disk === "intact" ? newest?.database : undefined;
     if (database === undefined) {
-      const replicas = sharedLog ? [{ readLog: sharedLog, database }] : own;
-      const disk = sharedLog && own.length > 0 ? "no-database" : facts.disk;
+      const replicas = engineLog ? [{ readLog: engineLog, database }] : hostReplicas;
+      // `facts.disk` reflects lost databases only for an embedded log (database-losses.ts). On an engine, they show here.
+      const disk = engineLog && hostReplicas.length > 0 ? "no-database" : facts.disk;
       return await use({ disk, replicas, newest: undefined });
     }
-    const reached = readsWholeLog ? readHighestPosition(data) : 0;
-    for (const readLog of new Set(own.map((each) => each.readLog)))
-      if (await continuesDatabase(readLog, database, reached))
-        return await use({ disk: "intact", replicas: own, newest });
-    // What such a log has after the database's last entry belongs to another history.
+    const requiredPosition = readsWholeLog ? readHighestPosition(data) : 0;
+    for (const readLog of new Set(hostReplicas.map((each) => each.readLog)))
+      if (await continuesDatabase(readLog, database, requiredPosition))
+        return await use({ disk: "intact", replicas: hostReplicas, newest });
+    // No log continues the database, so any later entries belong to another history. Compare the archive with the
+    // database alone, through an empty log that begins at the database's last entry.
     const readLog: ReadStoredLog = async () => ({ index: database.index, term: database.term });
     return await use({ disk: "ahead-of-log", replicas: [{ readLog, database }], newest });
   } finally {
-    for (const { database } of own) database?.close();
+    for (const { database } of hostReplicas) database?.close();
   }
 }
 
-/** Whether too few replicas still have the embedded log to elect a leader. In a new market, none has or awaits it. */
+/** Whether too few replicas still have the embedded log to elect a leader. False for a market that never ran. */
 export async function lacksMajority({ start: { data }, cluster }: Survey): Promise<boolean> {
   if (cluster?.file.engine !== "embedded") return false;
   const members = replicasOf(cluster.file).filter(({ standing }) => standing === "member");
   const files = members.map(({ id }) => replicaFilesOf(data, orderReplicaName(id)));
-  const logs = await Promise.all(files.map(hasLog));
-  const hasRun = logs.includes(true) || (await Promise.all(files.map(awaitsLog))).includes(true);
-  return hasRun && logs.filter(Boolean).length <= members.length / 2;
+  const hasLogByMember = await Promise.all(files.map(hasLog));
+  const hasRun = hasLogByMember.includes(true) || (await Promise.all(files.map(awaitsLog))).includes(true);
+  return hasRun && hasLogByMember.filter(Boolean).length <= members.length / 2;
 }
 
-/** Whether the log has, or has trimmed, the database's last entry, and goes on to the position `reached`. */
+/** Whether the log has, or has trimmed, the database's last entry, and goes on to the position `requiredPosition`. */
 async function continuesDatabase(
   readLog: ReadStoredLog,
   { index, term, position }: ReadOnlyView,
-  reached: number,
+  requiredPosition: number,
 ): Promise<boolean> {
-  let [hasEntry, lacking] = [false, reached - position];
+  let [hasEntry, missing] = [false, requiredPosition - position];
   const base = await readLog(index, (entry) => {
     if (entry.index === index) hasEntry = entry.term === term;
-    else if (entry.payload.length > 0) lacking -= decodeLogEntry(entry.payload, entry.index).commands.length;
-    return lacking > 0;
+    else if (entry.payload.length > 0) missing -= decodeLogEntry(entry.payload, entry.index).commands.length;
+    return missing > 0;
   });
-  return base.index > index || ((base.index === index ? base.term === term : hasEntry) && lacking <= 0);
+  const isTrimmedBeyondDatabase = base.index > index;
+  const matchesLastEntry = base.index === index ? base.term === term : hasEntry;
+  return isTrimmedBeyondDatabase || (matchesLastEntry && missing <= 0);
 }
 
+/** Returns `undefined` if the database is missing, damaged, or an unfinished copy of a peer's state. */
 function openDatabase(directory: string): ReadOnlyView | undefined {
   try {
     const view = openReadOnlyView(directory);

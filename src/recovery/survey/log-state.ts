@@ -16,7 +16,7 @@ import { createFullDiskNotifier, withProgress } from "../sources/restore-progres
 import type { LocalReplicas } from "./local-replicas.ts";
 import type { Survey } from "./survey.ts";
 
-/** Returns the log, and the database with its state. That is built in `directory`, unless a replica has it already. */
+/** Returns the log's reader, and a database that has applied the whole log: a replica's, or a new one in `directory`. */
 export async function buildLogState(
   { start: { data, engineUrl, location }, cluster }: Survey,
   { disk, newest }: LocalReplicas,
@@ -28,19 +28,20 @@ export async function buildLogState(
     engineUrl === undefined
       ? present((await listReplicaLogs(data))[0], "a replica").read
       : externalLogReader(engineUrl);
-  const usable = disk === "intact" ? newest?.database : undefined;
-  let hasMore = false;
-  const base = await read((usable?.index ?? 0) + 1, () => {
-    hasMore = true;
+  const database = disk === "intact" ? newest?.database : undefined;
+  let hasUnappliedEntries = false;
+  const base = await read((database?.index ?? 0) + 1, () => {
+    hasUnappliedEntries = true;
     return false;
   });
-  const isContinued = usable !== undefined && usable.index >= base.index;
-  if (isContinued && newest && !hasMore) return { ...newest, read };
+  const logContinuesDatabase = database !== undefined && database.index >= base.index;
+  if (logContinuesDatabase && newest && !hasUnappliedEntries) return { ...newest, read };
   const identity = newest?.identity ?? { cluster: origin.cluster, replica: replicaId(1) };
   mkdirSync(directory, { recursive: true });
-  if (isContinued && newest) await copyStore(newest.directory, directory);
+  if (logContinuesDatabase && newest) await copyStore(newest.directory, directory);
   else
     await withNewStore(directory, identity, createFullDiskNotifier(data), async (store) => {
+      // An untrimmed log is replayed onto the empty database.
       if (base.index === 0) return;
       if (location === undefined) throw new Error("the log's beginning is trimmed, and there is no archive.");
       const market = { data, origin, readLog: read, neededThrough: base.index };

@@ -14,15 +14,17 @@ export interface SourceOrigin {
   readonly origin: MarketOrigin;
   /** What this source has given up, as values of `--ignore-archived`. */
   readonly accepted: readonly string[];
-  /** The index up to which another source has given this one up, or 0. */
+  /** The log index up to which the source `by` has given up this source, or 0. */
   givenUpThrough(by: SourceOrigin): number;
 }
 
+/** Lists as `ID@INDEX` what a market has given up, in its notes (`noted`) and in the restores that led to it. */
 const acceptedBy = ({ restorations }: MarketOrigin, noted: Readonly<Record<string, number>>): string[] =>
   [noted, ...restorations.map(({ accepted = {} }) => accepted)]
     .flatMap((each) => Object.entries(each))
-    .map((each) => each.join("@"));
+    .map(([id, index]) => `${id}@${index}`);
 
+/** `source` is "disk", "log" or an archived history's location. Returns `undefined` if its market is unknown. */
 export async function readSourceOrigin(
   source: string,
   { start, cluster, ignored }: Survey,
@@ -41,7 +43,9 @@ export async function readSourceOrigin(
     origin,
     accepted: acceptedBy(origin, await readAcceptedLosses(folder.objects)),
     givenUpThrough({ accepted, origin: { cluster } }) {
+      // A folder without forks has its market's id, and a market does not give up its only history.
       if (timeline === undefined) return cluster === id ? 0 : lastIgnoredIndex(accepted, id);
+      // A timeline's id is its first mark after the fork, so earlier marks also belong to other timelines.
       const isShared = (mark: string): boolean => indexOfMark(mark) < indexOfMark(id);
       return lastIgnoredIndexOfHistory(accepted, folder, timeline.end, isShared, histories);
     },

@@ -15,6 +15,7 @@ export interface StartContext {
   readonly ignored: readonly string[];
   readonly engineUrl?: string | undefined;
   readonly isStandalone?: boolean;
+  /** Whether `--auto-restore` and `--join` are set. */
   readonly autoRestores?: boolean;
   readonly joins?: boolean;
   /** Whether `--create-on` is set. */

@@ -12,9 +12,9 @@ import type { Inquiry, Survey } from "./survey.ts";
 export async function surveySources(start: StartContext, inquiry: Inquiry): Promise<Survey> {
   const { by } = inquiry;
   const basic = await gatherBasicFacts(start, inquiry);
-  const isForeign = basic.facts.log === "sealed" || basic.facts.disk === "other-market";
+  const isLogSealedOrForeign = basic.facts.log === "sealed" || basic.facts.disk === "other-market";
   // Without an archive there is nothing to compare before a start: each replica checks its own log.
-  if (isForeign || (start.location === undefined && by === "up")) return basic;
+  if (isLogSealedOrForeign || (start.location === undefined && by === "up")) return basic;
   const { examineSources } = await import("./examine-sources.ts");
   const scratch = join(start.data, `comparison-${by}.tmp`);
   const removeScratch = (): void => rmSync(scratch, { recursive: true, force: true });
@@ -24,16 +24,16 @@ export async function surveySources(start: StartContext, inquiry: Inquiry): Prom
 
 async function gatherBasicFacts(start: StartContext, inquiry: Inquiry): Promise<Survey> {
   const { data, engineUrl, ignored, joins = false, hasCreator = false, autoRestores = false } = start;
-  const hasDisk = inquiry.cluster !== undefined && inquiry.cluster.file.replicas?.length !== 0;
+  const hasLocalReplicas = inquiry.cluster !== undefined && inquiry.cluster.file.replicas?.length !== 0;
   const record =
     engineUrl === undefined ? undefined : await (await loadEngineAccess()).readLogRecord(engineUrl);
-  const cluster = hasDisk || record !== undefined ? inquiry.cluster : undefined;
+  const cluster = hasLocalReplicas || record !== undefined ? inquiry.cluster : undefined;
   const scrubs = inquiry.by === "recover" && !inquiry.isRunning;
-  const opens = scrubs || (autoRestores && inquiry.by === "up");
-  const losses = hasDisk
-    ? await findDatabaseLosses(data, opens ? inquiry.say : undefined, scrubs)
+  const opensDatabases = scrubs || (autoRestores && inquiry.by === "up");
+  const losses = hasLocalReplicas
+    ? await findDatabaseLosses(data, opensDatabases ? { warn: inquiry.say, scrubs } : undefined)
     : undefined;
-  let disk: Facts["disk"] = hasDisk ? (losses ? "no-database" : "intact") : "empty";
+  let disk: Facts["disk"] = hasLocalReplicas ? (losses ? "no-database" : "intact") : "empty";
   let log: Facts["log"] = engineUrl === undefined ? "embedded" : "absent";
   if (record !== undefined && cluster !== undefined) {
     log = record.replacedBy === undefined ? "stopped" : "sealed";

@@ -8,9 +8,9 @@ import type { Facts } from "../plan/plan.ts";
 import type { StartContext } from "./start-context.ts";
 
 export interface Inquiry {
-  /** Who asks. Each has a scratch directory of its own, and only `recover` counts the sales. */
+  /** The caller. Each caller has its own scratch directory, and only `recover` counts the sales. */
   readonly by: "up" | "witness" | "status" | "recover";
-  /** The market on the disk, or else the one on the engine, without replicas. */
+  /** The market on the disk, or else the engine's market, whose list of local replicas is then empty. */
   readonly cluster: OpenedCluster | undefined;
   /** Whether the market runs. If this is unknown and matters, the engine is watched for a leader's writes. */
   readonly isRunning?: boolean | undefined;
@@ -22,14 +22,16 @@ export interface Survey {
   readonly start: StartContext;
   readonly cluster: OpenedCluster | undefined;
   readonly facts: Facts;
+  /** The log's record on the engine. Absent for an embedded log, or if the engine has none. */
   readonly record: LogRecord | undefined;
+  /** Why each database is unusable, if the log is embedded and all are. */
   readonly losses: readonly DatabaseLoss[] | undefined;
-  /** The values of `--ignore-archived`, and the stored ones. */
+  /** All that is given up: this run's flags (`start.ignored`), and the stored decisions (accepted-losses.ts). */
   readonly ignored: readonly string[];
   readonly findings: readonly ComparisonFinding[];
-  /** The findings about the archive of the last start, if that was another one. */
+  /** The findings about the archive of the last start, if `--archive` has changed since. */
   readonly earlier: readonly ComparisonFinding[];
-  /** For `recover`, where the compared histories ended, as `ID@INDEX`. A restore gives up nothing beyond. */
+  /** For `recover`, where the compared histories ended, as `ID@INDEX`. A restore gives up no later entries. */
   readonly ends?: readonly string[];
   /** For `recover`, the other histories of this name whose sales the market has, or has given up. */
   readonly summaries?: readonly MarketSummary[];
