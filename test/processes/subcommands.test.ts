@@ -39,7 +39,7 @@ async function waitForProcessState(
 test("`up` prints the market's address, and `status` shows every process", async () => {
   const market = sharedMarket();
   assert.match(market.supervisorOutput, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
-  assert.match(market.supervisorOutput, /catalogs +catalog-1 \d+/);
+  assert.match(market.supervisorOutput, /^catalogs +catalog-1 \d+(, catalog-\d \d+)*$/m);
   const { processes } = JSON.parse((await market.run("status", "--json")).stdout) as ClusterStatus;
   assert.deepEqual(
     processes.map(({ name, life }) => [name, life]),

@@ -58,10 +58,8 @@ export function announceLayout(
   const count = market.itemCount ?? market.items.length;
   const items = count === 1 ? "1 item" : `${count} items`;
   const { orders, catalogs, frontends, plainAddress } = layout;
-  const ports = (services: readonly ServiceAddress[], task: string): string =>
-    services.length === 0
-      ? "none"
-      : `${services.map(({ name, port }) => `${name} ${port}`).join(", ")} (processes that ${task}, with their ports)`;
+  const ports = (services: readonly ServiceAddress[]): string =>
+    services.length === 0 ? "none" : services.map(({ name, port }) => `${name} ${port}`).join(", ");
   const each = frontends.length > 1 ? " at each front-end" : "";
   // With `--log course`, the teaching protocol, front-ends have no connection limit.
   const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
@@ -72,9 +70,11 @@ export function announceLayout(
       : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
     `data        ${directory}\n` +
     (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
-    `orders      ${ports(orders, "store orders")}\n` +
-    `catalogs    ${ports(catalogs, "look up items")}\n` +
-    `front-ends  ${ports(frontends, "answer clients")}\n` +
+    // Scripts read the ports from the ends of the three lines below, so the explanation has a line of its own.
+    "processes   these store orders, look up items and answer clients (name, port):\n" +
+    `orders      ${ports(orders)}\n` +
+    `catalogs    ${ports(catalogs)}\n` +
+    `front-ends  ${ports(frontends)}\n` +
     layout.externalTiers.map((tier) => `left out    ${describeExternalTier(tier)}\n`).join("") +
     (plainAddress === undefined
       ? ""
