@@ -534,7 +534,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       const { number } = await save("Create order");
       const order = `orders/${number}`;
       await told("The buyer owes €87.00.");
-      await enter(order, "Cancel order", {});
+      await enter(order, "Cancel the order", {});
+      assert.deepEqual(await page.locator(".unsettled button", { hasText: "Cancel" }).allTextContents(), []);
       assert.match(await review(), /Afterwards: Nothing is owed\./);
       await enter(order, "Return units", { Poster: "1" });
       assert.match(await review(), /Afterwards: The buyer owes €58\.00\./);

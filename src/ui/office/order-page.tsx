@@ -176,7 +176,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
       <WhenLoaded loaded={loaded}>
         {({ order, purchase, orders }) => (
           <ShownOrder isReloading={loaded.isReloading} order={order}>
-            {order.type === "buy" && <UnsettledMoney orders={orders} purchase={purchase} />}
+            {order.type === "buy" && (
+              <UnsettledMoney shownOrder={order.number} orders={orders} purchase={purchase} />
+            )}
             <div class="card">
               <DescriptionList
                 kind="figures"

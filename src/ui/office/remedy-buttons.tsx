@@ -174,7 +174,7 @@ function renderRemedy(props: RemedyProps): ComponentChildren {
     "remove-note": <ConfirmDialog {...props} choice={{ kind: "remove-note" }} />,
     settle: <SettleByHandDialog order={order} purchase={purchase} />,
     "edit-payment": <PaymentDialog order={order} purchase={purchase} label={label} />,
-    "cancel-order": <CancelDialog order={order} label={label} />,
+    "cancel-order": <CancelDialog order={order} label={`${label} #${order.number}`} />,
     "correct-refund": renderCorrections(order),
     "record-refund": <RefundDialog order={order} label={label} amountMinor={purchase.balance?.amountMinor} />,
   };

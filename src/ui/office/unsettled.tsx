@@ -68,21 +68,26 @@ export function UnsettledScreen(): JSX.Element {
   );
 }
 
-/** One sentence and its remedies. `orders` are all orders of the purchase. */
+/** One sentence and its remedies. `orders` are all orders of the purchase, and the page shows `shownOrder`. */
 export function UnsettledMoney(props: {
   readonly purchase: Purchase;
   readonly orders: readonly Order[];
+  readonly shownOrder: number;
 }): JSX.Element | undefined {
   const { money, may } = useOffice();
   const advice = adviceFor(props.purchase, money, props.orders);
+  // The page's heading already has the button that cancels its own order.
+  const remedies = (advice?.remedies ?? []).filter(
+    ({ kind, order }) => kind !== "cancel-order" || order !== props.shownOrder,
+  );
   return (
     advice && (
       <section class="card stack unsettled" aria-label="Unsettled money">
         <p>
           <strong>{advice.sentence}</strong>
         </p>
-        {may("checkout") && advice.remedies.length > 0 && (
-          <RemedyButtons key={props.purchase.version} {...props} remedies={advice.remedies} />
+        {may("checkout") && remedies.length > 0 && (
+          <RemedyButtons key={props.purchase.version} {...props} remedies={remedies} />
         )}
       </section>
     )
