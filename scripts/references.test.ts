@@ -22,7 +22,7 @@ test("the pages in docs/reference and the diagrams in docs/course match what `np
 test("every object in the generated API reference lists its fields", () => {
   const [, ...sections] = pages.get("objects.md")?.split("\n## ") ?? [];
   assert.ok(sections.length > 0);
-  for (const section of sections) assert.match(section, /^(\| field \||As in )/m);
+  for (const section of sections) assert.match(section, /^(\| field \||This object has the field)/m);
 });
 
 test("every field and parameter has a description, in its row or in the section that it links to", () => {
@@ -35,9 +35,9 @@ test("every field and parameter has a description, in its row or in the section 
   for (const row of rows) assert.match(row, /^\| `.+` \| \S.* \| \S.* \|$/);
 
   const sections = text.split(/^#+ /m);
-  const references = [...text.matchAll(/^As in \[(.+?)\]\(.+?\): (.+)$/gm)];
+  const references = [...text.matchAll(/ has the \w+ (.+) is described under \[(.+?)\]\(.+?\)\.$/gm)];
   assert.ok(references.length > 0);
-  for (const [, heading, names = ""] of references) {
+  for (const [, names = "", heading] of references) {
     const section = sections.find((each) => each.startsWith(`${heading}\n`)) ?? "";
     for (const [, field] of names.matchAll(/(\w+)\??`/g))
       assert.match(section, new RegExp(`^\\| \`(\\S+\\.)?${field}\\??\` `, "m"));
@@ -52,7 +52,7 @@ test("the generated command reference has a section for every public subcommand,
     const isCommon = (name: string): boolean =>
       name === "data" || (name === "json" && new RegExp(`--json.*\`${subcommand}\``).test(sections[0] ?? ""));
     for (const flag of Object.keys(flags).filter((name) => !isCommon(name) && !internal))
-      assert.match(section ?? "", new RegExp(`^(\\||As in .*) \`--${flag}[ \`]`, "m"), subcommand);
+      assert.match(section ?? "", new RegExp(`^(\\||This command .*) \`--${flag}[ \`]`, "m"), subcommand);
   }
 });
 
@@ -63,5 +63,5 @@ test("the generated client reference describes every method, function and option
   for (const name of [...methods, ...Object.keys(functions)])
     assert.match(page, new RegExp(`^### \`${name}\`\n\n[A-Z]`, "m"), `${name} needs a doc comment`);
   assert.doesNotMatch(page, /\| +\|$/m, "an option needs a doc comment");
-  assert.match(page, /^### `hold`\n(?:(?!###).*\n)*.*`held` \(with `hold`\) or `refused`/m);
+  assert.match(page, /^### `hold`\n(?:(?!###).*\n)*.*`held` \(with the field `hold`\) or `refused`/m);
 });

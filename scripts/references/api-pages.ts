@@ -86,10 +86,10 @@ function describeContent(
   const { data, next } = json.schema.properties ?? {};
   const inner = data ?? json.schema;
   if (inner.properties && Object.keys(inner.properties).length === 0) return [];
-  const what = `${describeType(inner)}${label === "Reply" && !data ? ", without `data`" : ""}${next ? ", and `next`" : ""}`;
+  const what = `${describeType(inner)}${label === "Reply" && !data ? ", which is not wrapped in a field `data`" : ""}${next ? ", with the field `next` for requesting the next page" : ""}`;
   return [
-    `**${label}:** ${what}${types && `; or ${types}`}.`,
-    ...fieldTable(linkToRoute(route), withMeanings(route, fieldRows(inner))),
+    `**${label}:** ${what}.${types && ` An export is sent as ${types} instead.`}`,
+    ...fieldTable(linkToRoute(route), `The ${label.toLowerCase()}`, withMeanings(route, fieldRows(inner))),
   ];
 }
 
@@ -134,7 +134,7 @@ function describeErrors(operation: Operation): string {
       ? reasons.map(inlineCode)
       : [
           ...reasons.filter((reason) => !reasonsOf(base.operation).includes(reason)).map(inlineCode),
-          `and those of ${linkToRoute(base.name)}`,
+          `and all errors of ${linkToRoute(base.name)}`,
         ];
   return parts.length === 0 ? "" : `**[Errors](errors.md):** ${parts.join(", ").replace(/^and /, "")}.`;
 }
@@ -158,7 +158,7 @@ function describeRequest(
   if (first !== name)
     return [
       `### ${inlineCode(name)}`,
-      `Works like ${linkToRoute(first)}.`,
+      `This request has the same body, effect and errors as ${linkToRoute(first)}.`,
       ...accessAndExample,
       ...describeReply(),
     ];
@@ -168,8 +168,10 @@ function describeRequest(
     `### ${inlineCode(name)}`,
     releasedAnchor(name) + toMarkdown(summary),
     ...accessAndExample,
-    own.length < query.length ? "It takes the [freshness parameters](../api.md#how-fresh-is-a-read)." : "",
-    ...parameterTable(linkToRoute(name), own.map(rowOfParameter)),
+    own.length < query.length
+      ? "With the parameters `consistency` and `atLeast`, you can choose [how fresh the reply must be](../api.md#how-fresh-is-a-read)."
+      : "",
+    ...parameterTable(linkToRoute(name), "This request", own.map(rowOfParameter)),
     ...(requestBody ? describeContent(name, "Body", requestBody.content, fieldTable) : []),
     ...describeReply(),
     describeErrors(operation),
@@ -181,9 +183,9 @@ function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
   return [
     "# Requests",
     "This page lists every request. [HTTP API](../api.md) has the rules that they share. Send bodies with `Content-Type: application/json`. A JSON reply has its result in `data`.",
-    "A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not repeated for each.",
-    "Send your key as `Authorization: Bearer SECRET`. A shop from `bazaar init` has the access `shop`, so the exceptions for `open` access do not apply to it. [Access](../access.md) explains keys, scopes and buyers' tokens.",
-    "The examples were recorded from such a shop, with an `admin` key. Another market may have another word than `items` in its paths, such as `stocks`. In the examples, `…` replaces values that differ from run to run, and the rest of a long list.",
+    "A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not listed under the individual requests.",
+    "Send your key as `Authorization: Bearer SECRET`. A shop from `bazaar init` has its access set to `shop`. For such a shop, ignore what this page says about markets whose access is `open`. [Access](../access.md) explains keys, scopes and buyers' tokens.",
+    "The examples were recorded from a shop that `bazaar init` created, with an `admin` key. Your market's paths may have a different word in place of `items`, such as `stocks`. In the examples, `…` replaces values that differ from run to run, and the rest of a long list.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,
       ...ofTopic.flatMap(({ name, operation }) =>
@@ -219,12 +221,15 @@ function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
       .join(", "),
   );
   const distinctRows = new Map(all.flatMap(ownRows).map((row) => [row.join(), row]));
-  const table = (rows: readonly Row[]): MarkdownBlocks =>
-    fieldTable(describeType({ $ref: "Change" }), withMeanings("Change", rows));
+  const table = (subject: string, rows: readonly Row[]): MarkdownBlocks =>
+    fieldTable(describeType({ $ref: "Change" }), subject, withMeanings("Change", rows));
   return [
     "Every change in [the feed](../api.md#following-changes) has these fields:",
-    ...table((all[0] ?? []).filter((row) => isCommon(row) && !isKind(row))),
-    "Its `kind` tells which others it has. Later versions may add kinds. The objects in `original` have the same fields as in a change of `original.kind`.",
+    ...table(
+      "Every change",
+      (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
+    ),
+    "A change's `kind` determines which further fields it has, as the next table shows. Later versions of Bazaar may add kinds. A `change-carried` repeats an earlier change in its field `original`, whose nested objects have the same fields as in that earlier change.",
     markdownTable(
       ["kind", "fields"],
       [...kindsByFields].map(([fields, kinds]) => [
@@ -232,7 +237,7 @@ function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
         fields || "none",
       ]),
     ),
-    ...table([...distinctRows.values()]),
+    ...table("Depending on its kind, a change", [...distinctRows.values()]),
   ];
 }
 
@@ -264,6 +269,7 @@ function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
       describeAlternatives(schema),
       ...fieldTable(
         describeType({ $ref: name }),
+        "This object",
         withMeanings(name, fieldRows(schema)),
         mainObjects.includes(name),
       ),
@@ -272,15 +278,16 @@ function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
   const allRows = names.flatMap((name) =>
     withMeanings(name, fieldRows(present(components.schemas[name], name))),
   );
-  const common = fieldTable("[Common](objects.md#common)", frequentRows(allRows, 5));
+  const common = fieldTable("[Common](objects.md#common)", "An object", frequentRows(allRows, 5));
   const sections = new Map(
     [...new Set([...baseObjects, ...names])].map((name) => [name, describeObject(name)]),
   );
   return [
     "# Objects",
-    "The bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
-    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. Fields that are described elsewhere follow each table, with their type if that differs. Where a request allows `null`, it removes the value.",
+    "This page describes the objects in the bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
+    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. A field that several objects share is described once, and the other objects link to that description. If the field's type differs there, the type follows its name in parentheses. If a request accepts `null` for a field, sending `null` removes the field's value.",
     "## Common",
+    "These fields mean the same in many objects, whose sections link here.",
     ...common,
     ...names.flatMap((name) => [`## ${name}`, ...present(sections.get(name), name)]),
   ];
@@ -292,12 +299,17 @@ function errorsPage(): MarkdownBlocks {
   );
   return [
     "# Errors",
-    "Every error has `code`, which is its status, `reason` and `message`. The table names further fields. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
+    "Every error has the fields `code` (its HTTP status), `reason` and `message`. Some errors have further fields, which the table names. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
     markdownTable(
       ["status", "reason", "meaning"],
       sorted.map(({ status, reason, meaning, facts = {} }) => {
-        const fields = Object.keys(facts).map(inlineCode).join(", ");
-        return [String(status), inlineCode(reason), toMarkdown(meaning) + (fields && ` Fields: ${fields}.`)];
+        const fields = new Intl.ListFormat("en-GB").format(Object.keys(facts).map(inlineCode));
+        const noun = Object.keys(facts).length === 1 ? "field" : "fields";
+        return [
+          String(status),
+          inlineCode(reason),
+          toMarkdown(meaning) + (fields && ` The error can have the extra ${noun} ${fields}.`),
+        ];
       }),
     ),
   ];

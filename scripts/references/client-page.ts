@@ -55,14 +55,17 @@ function describeResult(checker: ts.TypeChecker, signature: ts.Signature): strin
   const result = present(checker.getAwaitedType(signature.getReturnType()), "the type of a result");
   const fieldsOf = (type: ts.Type): readonly string[] =>
     type.getProperties().flatMap(({ name }) => (commonFields.has(name) ? [] : [name]));
-  if (result.getProperty("next")) return `The page has the fields ${listCode(fieldsOf(result))}.`;
+  if (result.getProperty("next"))
+    return `The returned page has its results in ${listCode(fieldsOf(result).filter((name) => name !== "next"))}, and its field \`next\` says where the following page begins.`;
   const tag = ["kind", "outcome"].find((name) => result.getProperty(name));
   if (tag === undefined || !result.isUnion()) return "";
   const variants = result.types.map((variant) => {
     const value = checker.typeToString(checker.getTypeOfSymbol(present(variant.getProperty(tag), tag)));
     const kind = value.replaceAll('"', "`").replaceAll(" | ", " or ");
     const fields = fieldsOf(variant).filter((name) => name !== tag);
-    return value === '"refused"' || fields.length === 0 ? kind : `${kind} (with ${listCode(fields)})`;
+    return value === '"refused"' || fields.length === 0
+      ? kind
+      : `${kind} (with the ${fields.length === 1 ? "field" : "fields"} ${listCode(fields)})`;
   });
   const refusalLast = variants.toSorted((a, b) => Number(a === "`refused`") - Number(b === "`refused`"));
   return `The result's \`${tag}\` is ${refusalLast.join(" or ")}.`;
@@ -104,7 +107,7 @@ export function clientPage(): MarkdownBlocks {
     "# Client methods",
     "This page lists the options, methods and functions of the [client library](../client.md). You may leave out an argument or option that is marked with `?`.",
     "Most methods link to the request that they send. That link shows who may call the method, the fields that you can pass, and an example. An argument named `wish` is the request's body.",
-    "The argument `key` is an [idempotency key](../retries.md), which the client makes if you pass none. [Rules for clients](client-rules.md) explains refusals, the fields that results share, and the errors that a method throws.",
+    "The argument `key` is an [idempotency key](../retries.md), which the client generates if you pass none. [Rules for clients](client-rules.md) explains refusals, the fields that results share, and the errors that a method throws.",
     "## Options",
     "Pass these options to `new BazaarClient(options)`.",
     optionsTable("ClientOptions"),

@@ -23,13 +23,13 @@ function flagRow([name, flag]: [string, Flag]): readonly string[] {
   const bounds =
     range &&
     (range[1] > largestDocumentedMaximum
-      ? `from ${formatNumber(range[0])}`
+      ? `at least ${formatNumber(range[0])}`
       : range.map(formatNumber).join(" to "));
   return [
     inlineCode(placeholder === undefined ? `--${name}` : `--${name} ${placeholder}`),
     toMarkdown(meaning) +
       (isRepeatable && !help.includes("repeated") ? "; may be repeated" : "") +
-      (bounds === undefined ? "" : ` (${bounds})`),
+      (bounds === undefined ? "" : ` (allowed: ${bounds})`),
     plain ?? toMarkdown(described),
   ];
 }
@@ -55,29 +55,30 @@ export function commandsPage(): MarkdownBlocks {
     .map(([name]) => inlineCode(name));
   const withJson = publicSubcommands.filter(([, { flags }]) => flags.json === json);
   const flagTable = createTableWriter(["flag", "meaning", "default"]);
-  const describeNote = (name: string, note: string): string => {
-    const [first = name] = publicSubcommands.find(([, { notes }]) => notes?.includes(note)) ?? [];
-    return first === name ? toMarkdown(note) : `See the note on ${linkTo(first)}.`;
-  };
   const describeNotes = (name: string, summary: string, notes: readonly string[]): MarkdownBlocks => {
     const guide = guides[name];
-    if (guide === undefined) return notes.map((note) => describeNote(name, note));
-    return summary.includes(guide) ? [] : [toMarkdown(`See ${guide}.`)];
+    if (guide === undefined) return notes.map(toMarkdown);
+    return summary.includes(guide) ? [] : [toMarkdown(`The guide ${guide} says more about this command.`)];
   };
   return [
     "# Commands and flags",
-    "`bazaar --help` and `bazaar COMMAND --help` list them too. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
+    "`bazaar --help` and `bazaar COMMAND --help` print the commands and flags of this page in your terminal. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
     Object.entries(subcommandGroups)
       .map(([heading, names]) => `- **${heading}:** ${names.split(" ").map(linkTo).join(", ")}`)
       .join("\n"),
-    `All commands have these flags, except ${withoutData.join(", ")}:`,
-    ...flagTable("[all commands](#commands-and-flags)", Object.entries({ data, config }).map(flagRow)),
-    `These print JSON with \`--json\`: ${withJson.map(([name]) => inlineCode(name)).join(", ")}.`,
+    `All commands except ${withoutData.join(", ")} have the following flags:`,
+    ...flagTable(
+      "[all commands](#commands-and-flags)",
+      "Every command",
+      Object.entries({ data, config }).map(flagRow),
+    ),
+    `The following commands print JSON if you add \`--json\`: ${withJson.map(([name]) => inlineCode(name)).join(", ")}.`,
     ...publicSubcommands.flatMap(([name, { summary, operands = [], notes = [] }]) => [
       `## ${name}`,
       `${inlineCode(["bazaar", name, ...operands].join(" "))}: ${toMarkdown(summary)}.`,
       ...flagTable(
         linkTo(name),
+        "This command",
         Object.entries(flagsListedInHelp(name))
           .filter(([, flag]) => ![data, config, json].some((common) => common === flag))
           .map(flagRow),

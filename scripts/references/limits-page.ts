@@ -64,9 +64,9 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["items", marketAtLatestRules.rules.itemsMax, 422],
     ["variants of a product", requestLimits.variantsPerProduct, 422],
     ["`options` of an item", requestLimits.optionsPerItem, 400],
-    ["items in `uses`", requestLimits.usesPerItem, 400],
+    ["items that one bundle lists in `uses`", requestLimits.usesPerItem, 400],
     ["locations, including `default`", requestLimits.locationsMax, 422],
-    ["keys that are not revoked", apiKeysMax, 409],
+    ["API keys that are not revoked", apiKeysMax, 409],
     ["webhooks", webhookRules.of(marketAtLatestRules).webhooksMax, 409],
     ["requests in flight to one webhook", concurrencyMax, 400],
     ["order replicas", orderReplicasMax, "`member add` fails"],
@@ -74,36 +74,40 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   "Orders and holds": [
     ["lines of an order, hold or transfer", requestLimits.linesPerOrder, 400],
     ["units of an order's line", requestLimits.quantityMax, 400],
-    ["adjustments of an order", requestLimits.adjustmentsPerOrder, 400],
+    ["adjustments (charges, taxes and discounts) of an order", requestLimits.adjustmentsPerOrder, 400],
     [
       "metadata",
       `${metadataLimits.keys} keys of ${metadataLimits.keyCodePoints} characters; ${metadataLimits.valueCodePoints} characters in a value; ${formatBytes(metadataLimits.bytes)} in all`,
-      "400; 422 after merging",
+      "400; 422 if the metadata is too large only together with the keys already stored",
     ],
     ["[parts](../stock.md#limits) of an order or hold", requestLimits.partsPerOrder, 422],
     [
-      "parts of an order's returns",
+      "[parts](../stock.md#limits) of an order's returns",
       requestLimits.returnedPartsPerOrder,
-      "422, unless all the rest is returned",
+      "422, unless the request returns all remaining units",
     ],
     [
-      "parts of an order's fulfillments and their cancellations",
+      "[parts](../stock.md#limits) of an order's fulfillments and their cancellations",
       requestLimits.shippedPartsPerOrder,
-      "409, unless all the rest is shipped",
+      "409, unless the request ships all remaining units",
     ],
-    ["an order's partial refunds, partial fulfillments and corrections, of each kind", eventsOfKindMax, 409],
+    [
+      "an order's partial refunds, partial fulfillments and corrections, each kind counted separately",
+      eventsOfKindMax,
+      409,
+    ],
     ["orders of a batch", requestLimits.ordersPerBatch, 400],
-    ["parts of a batch", formatWorkLimitAsStockParts(batchLimits.work), 413],
+    ["[parts](../stock.md#limits) of a batch", formatWorkLimitAsStockParts(batchLimits.work), 413],
     [
       "duration of a hold",
-      `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${buyerHoldSecondsMax} s for buyers`,
+      `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${buyerHoldSecondsMax} s with a buyer's token`,
       "400 or 409",
     ],
     ["items that one buyer has held recently", itemsPerBuyerMax, 429],
     ["refused payments of a hold", refusedPaymentsMax, 409],
-    ["parts of all active holds", latestHoldRules.activeHoldLinesMax, 409],
+    ["[parts](../stock.md#limits) of all active holds", latestHoldRules.activeHoldLinesMax, 409],
     [
-      "parts of ended holds in memory",
+      "[parts](../stock.md#limits) of ended holds in memory",
       `${formatNumber(latestHoldRules.endedHoldLinesMax)}, for ${formatDays(latestHoldRules.endedHoldTicks)}`,
       "older holds are [only on disk](checkout.md#late-payments)",
     ],
@@ -111,17 +115,25 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   "Sales and waiting lists": [
     ["running sales", saleLimits.running, 409],
     ["contents of a sale", `${saleLimits.items} items and ${saleLimits.products} products`, 400],
-    ["issued admissions of all running sales", saleLimits.issued, 409],
-    ["used admissions of all running sales", saleLimits.uses, 422],
+    [
+      "admissions that your server has issued for presales, in all running sales together",
+      saleLimits.issued,
+      409,
+    ],
+    [
+      "admissions that buyers have used for an order or hold, in all running sales together",
+      saleLimits.uses,
+      422,
+    ],
     [
       "entries in waiting lists",
       `${formatNumber(waitingListLimits.entries)}; ${waitingListLimits.perCustomer} for each customer`,
       409,
     ],
     [
-      "pairs of a customer and an item with `maxPerCustomer`",
+      "purchase counts, of which Bazaar keeps one for each customer of each item that has `maxPerCustomer`",
       latestCustomerRules.purchaseCountsMax,
-      `422 for new pairs. Above ${formatNumber(latestCustomerRules.purchaseCountsKept)}, the counts of items that are retired, past their \`availableUntil\` or no longer limited are dropped, oldest item first. If such an item is sold again, its limits begin anew.`,
+      `422 for a purchase that needs a new count. Once there are more than ${formatNumber(latestCustomerRules.purchaseCountsKept)} counts, Bazaar drops those of items that are retired, past their \`availableUntil\` or no longer limited, oldest item first. If such an item is sold again, its customers' earlier purchases no longer count towards its limit.`,
     ],
   ],
   Files: [
@@ -132,12 +144,12 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       422,
     ],
     [
-      "stocks that one import lowers; each location of an item counts",
+      "items whose stock one import lowers, counting an item once for each location",
       importRules.of(marketAtLatestRules).importRemovalsMax,
       422,
     ],
     [
-      "named deliveries, of which none is ever forgotten",
+      "names of imported deliveries, over the market's whole life",
       importRules.of(marketAtLatestRules).deliveriesMax,
       "422 for new names",
     ],
@@ -163,16 +175,16 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["time to answer a read", formatSeconds(requestTimeouts.readDeadlineMs), 503],
     [
       "time to submit a batch",
-      `${formatSeconds(requestTimeouts.deadlineMs)}, plus up to ${formatSeconds(batchLimits.queuedMsMax)} behind other bodies of over ${formatBytes(httpLimits.largeBodyBytes)}`,
+      `${formatSeconds(requestTimeouts.deadlineMs)}, plus up to ${formatSeconds(batchLimits.queuedMsMax)} of waiting for other requests with bodies of over ${formatBytes(httpLimits.largeBodyBytes)}`,
       "503 for the remaining orders",
     ],
     ["time without a leader", formatSeconds(requestTimeouts.leaderlessMs), "new orders get 503 at once"],
     [
       "age of an idempotency key",
-      `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} in which the market runs`,
-      "the request is executed again; 422 if Bazaar issued the key",
+      `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} of the market's running time`,
+      "a repeated request is executed again; 422 if Bazaar issued the key",
     ],
-    ["lists of items that wait at a catalog or replica", queuedQueriesMax, 503],
+    ["requests for lists of items that are queued at a catalog or replica", queuedQueriesMax, 503],
   ],
   "Each front-end": [
     [
@@ -191,21 +203,29 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       429,
     ],
     [
-      "parts of batches in progress",
+      "[parts](../stock.md#limits) of batches in progress",
       formatWorkLimitAsStockParts(batchLimits.admittedWork),
       "429 for further batches",
     ],
     ["reads in progress", queryLimits.pending, 503],
-    ["lists in progress, of each kind", `${listLimits.concurrent}, and ${listLimits.waiting} waiting`, 503],
+    [
+      "requests for lists in progress, for each kind of list",
+      `${listLimits.concurrent}, and ${listLimits.waiting} waiting`,
+      503,
+    ],
     ["exports in progress", exportLimits.concurrent, 503],
     ["readers of the change feed", changeFeedLimits.concurrent, 503],
     [
-      "live stock",
+      "watching [live stock](../live-stock.md)",
       `${formatNumber(liveLimits.streams)} items and products; ${liveLimits.connectionShare * 100} % of the connections`,
       503,
     ],
-    ["incomplete request bodies", formatBytes(httpLimits.partialBodyBytes), 429],
-    ["unread replies", formatBytes(httpLimits.unreadReplyBytes), "503 for long lists"],
+    ["memory for request bodies that have not fully arrived", formatBytes(httpLimits.partialBodyBytes), 429],
+    [
+      "memory for replies that clients have not read yet",
+      formatBytes(httpLimits.unreadReplyBytes),
+      "503 for long lists",
+    ],
   ],
 };
 
@@ -213,11 +233,11 @@ const formatCell = (cell: number | string): string => (typeof cell === "number" 
 
 export const limitsPage = (): MarkdownBlocks => [
   "# Limits",
-  "The last column has the HTTP status of the refusal. [Objects](objects.md) has the range of each field, and [Access](../access.md#limits) the limits that you set for buyers.",
+  "The last column of each table says what happens when a limit is exceeded. A number there is the HTTP status with which Bazaar refuses the request. [Objects](objects.md) has the range of each field, and [Access](../access.md#limits) the limits that you set for buyers.",
   ...Object.entries(limitsByTopic).flatMap(([topic, limits]) => [
     `## ${topic}`,
     markdownTable(
-      ["what", "limit", "beyond it"],
+      ["what", "limit", "HTTP status or effect if exceeded"],
       limits.map((limit) => limit.map(formatCell)),
     ),
   ]),

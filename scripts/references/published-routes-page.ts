@@ -28,12 +28,12 @@ const success = "success";
 const meanings: Readonly<Record<Meaning, string>> = {
   ...{ done: success, item: success, items: success, traded: success },
   ...{ order: success, orders: success, server: success, time: success },
-  hit: "from the cache",
-  none: "there is none",
+  hit: "success, answered from the cache",
+  none: "nothing was found",
   failed: "failure",
   error: "any other error",
   "item-not-found": "unknown item",
-  "insufficient-stock": "the stock does not allow it",
+  "insufficient-stock": "the item's stock does not allow the change",
   "max-quantity-exceeded": "the stock would be too high",
   "side-not-allowed": "the market takes no such orders",
 };
@@ -62,7 +62,7 @@ function rows(
     const isSent = replies.find(([meaning]) => meaning === reply[0]) === reply;
     return [
       i === 0 ? request : "",
-      `${meanings[reply[0]]}${isSent ? "" : " (also understood)"}`,
+      `${meanings[reply[0]]}${isSent ? "" : " (Bazaar's tiers accept this reply, but do not send it)"}`,
       show(reply),
     ];
   });
@@ -83,8 +83,8 @@ const table = (all: readonly (readonly string[])[]): string =>
   markdownTable(["request", "case", "reply"], all);
 
 function describeFile({ name, header, record }: FileLayout): string {
-  const form = typeof record === "string" ? "lines of" : "a JSON array of";
-  return `The first server's file is ${inlineCode(name(1))}, with ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
+  const form = typeof record === "string" ? "lines of the form" : "a JSON array with elements of the form";
+  return `The first server of this tier stores its data in ${inlineCode(name(1))}. That file contains ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
 }
 
 function systemBlocks(system: DialectName): MarkdownBlocks {
@@ -100,13 +100,16 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
     return [
       `### The ${roleNames[role]} of ${system}`,
       [
-        `It listens on port ${ports.join(" or ")}.`,
-        pyro && `Call it through ${inlineCode(`Proxy("PYRONAME:${pyro.name}@127.0.0.1:${ports[0]}")`)}.`,
+        ports.length === 1
+          ? `The ${roleNames[role]} listens on port ${ports[0]}.`
+          : `Each ${roleNames[role]} listens on one of the ports ${new Intl.ListFormat("en-GB").format(ports.map(String))}.`,
+        pyro &&
+          `A Python program calls it with the library PyRO, through ${inlineCode(`Proxy("PYRONAME:${pyro.name}@127.0.0.1:${ports[0]}")`)}.`,
         files[role] && describeFile(files[role]),
         role === "order" && `The first order has the number ${wire.firstNumber}.`,
         role === "frontend" &&
           wire.wrongUrlMessage &&
-          `Any other URL gets 404 with ${body(wire.wrongUrlMessage)}.`,
+          `A URL that is not in the table gets status 404, with the message ${body(wire.wrongUrlMessage)}.`,
       ]
         .filter(Boolean)
         .join(" "),
@@ -122,7 +125,7 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
     `## ${system}`,
     ...roles.flatMap(tierBlocks),
     `### What our tiers add to ${system}`,
-    "Our tiers also serve these routes. Without `--exact`, they take the place of their counterparts above.",
+    "Bazaar's implementation of this system also serves the following routes. If one of them does the same job as a request above, tiers that run without `--exact` use the route from this table.",
     table(ownRows),
   ];
 }

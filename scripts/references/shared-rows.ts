@@ -4,8 +4,16 @@ import { type MarkdownBlocks, markdownTable } from "./blocks.ts";
 /** The cells of a row. The first is a name. */
 export type Row = readonly string[];
 
-/** Formats `rows` for the section to which `link` leads. With `isComplete`, no row is left to another table. */
-export type TableWriter = (link: string, rows: readonly Row[], isComplete?: boolean) => MarkdownBlocks;
+/**
+ * Formats `rows` for the section to which `link` leads. `subject` names what has the rows, such as "The body".
+ * With `isComplete`, no row is left to another table.
+ */
+export type TableWriter = (
+  link: string,
+  subject: string,
+  rows: readonly Row[],
+  isComplete?: boolean,
+) => MarkdownBlocks;
 
 /** The row without its field's `?`. */
 const keyOf = (row: Row): string => row.join("|").replace("?`", "`");
@@ -14,6 +22,16 @@ const withoutParents = ([name = "", ...cells]: Row): Row => [
   name.replace(/^`[\w.[\]]+\./, "`").replace("?", ""),
   ...cells,
 ];
+
+const inSameTable = "in the table above, by the row whose name ends in the same word";
+
+/** Completes a sentence such as "The body has the field" with `names`, and says where they are described. */
+function describeShared(start: string, names: readonly string[], source: string): string {
+  const list = new Intl.ListFormat("en-GB").format(names);
+  return names.length === 1
+    ? `${start} ${list}, which is described ${source}.`
+    : `${start}s ${list}, each of which is described ${source}.`;
+}
 
 /** For each field name, its most frequent row, if that occurs at least `times` times. */
 export function frequentRows(rows: readonly Row[], times: number): readonly Row[] {
@@ -35,7 +53,7 @@ export function createTableWriter(headings: Row): TableWriter {
   // A type that lists values stays in the key, because they would read as further fields.
   const meaningKeyOf = (row: Row): string =>
     keyOf(row.filter((cell, column) => column !== typeColumn || cell.includes("`")));
-  return (link, rows, isComplete = false) => {
+  return (link, subject, rows, isComplete = false) => {
     const own = new Map<string, Row>();
     const shared: { readonly source: string; readonly name: string }[] = [];
     for (const row of rows) {
@@ -43,18 +61,22 @@ export function createTableWriter(headings: Row): TableWriter {
       const key = keyOf(withoutParents(row));
       const earlier = linksByRow.get(key) ?? linksByRow.get(keyOf(row));
       const similar = linksByMeaning.get(meaningKeyOf(withoutParents(row)));
-      if (own.has(key)) shared.push({ source: "above", name });
-      else if (earlier !== undefined && !isComplete) shared.push({ source: `in ${earlier}`, name });
+      if (own.has(key)) shared.push({ source: inSameTable, name });
+      else if (earlier !== undefined && !isComplete) shared.push({ source: `under ${earlier}`, name });
       else if (similar !== undefined && !isComplete)
-        shared.push({ source: `in ${similar}`, name: `${name} (${row[typeColumn]})` });
+        shared.push({ source: `under ${similar}`, name: `${name} (${row[typeColumn]})` });
       else {
         own.set(key, row);
         linksByRow.set(keyOf(row), earlier ?? link);
         linksByMeaning.set(meaningKeyOf(row), similar ?? link);
       }
     }
-    const references = [...Map.groupBy(shared, ({ source }) => source)].map(
-      ([source, group]) => `As ${source}: ${group.map(({ name }) => name).join(", ")}.`,
+    const references = [...Map.groupBy(shared, ({ source }) => source)].map(([source, group], i) =>
+      describeShared(
+        `${subject} ${own.size + i > 0 ? "also has" : "has"} the ${headings[0]}`,
+        group.map(({ name }) => name),
+        source,
+      ),
     );
     return [markdownTable(headings, [...own.values()]), references.join("\n")];
   };

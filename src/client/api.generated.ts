@@ -13,7 +13,7 @@ export interface components {
             readonly held: number;
             /** @description Units that all orders have traded, including cancelled ones. Absent only if sales figures are hidden from the caller. */
             readonly volume?: number;
-            /** @description The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later. */
+            /** @description The part of `volume` that customers sold to the market. It is present only if the market takes sell orders, and the item was first ordered under rules version 12 or later. */
             readonly sellVolume?: number;
             /** @description Units that customers have bought, also in bundles, less cancellations, returns and units sold to the market. Absent if sales figures are hidden from the caller. */
             readonly unitsSold?: number;
@@ -23,9 +23,9 @@ export interface components {
             readonly sku?: string;
             /** @description A retired item cannot be ordered, and is missing from lists. */
             readonly retired?: boolean;
-            /** @description Units that one order may have. */
+            /** @description The most units of this item that one order may have. */
             readonly maxPerOrder?: number;
-            /** @description Units that one customer may buy or hold. */
+            /** @description The most units of this item that one customer may buy or hold. */
             readonly maxPerCustomer?: number;
             /**
              * Format: date-time
@@ -37,15 +37,15 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
+            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
             readonly hidden?: boolean;
-            /** @description Its sale dates and limits also apply to the bundles that contain it. */
+            /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
-            /** @description Sold units count as `committed` until they are shipped. */
+            /** @description If true, the item's sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
             /** @description Sold units that are not shipped yet. Absent if the item does not ship, or if sales figures are hidden from the caller. */
             readonly committed?: number;
-            /** @description Units on the shelf: available, held and committed ones. Present whenever `committed` is. */
+            /** @description Units on the shelf: available, held and committed ones. This field is present whenever `committed` is present. */
             readonly onHand?: number;
             /** @description What one unit is, such as `g`. */
             readonly unit?: string;
@@ -53,13 +53,13 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description The limits and sale dates that the product's variants share. Where the item has its own too, the item's fields show the stricter value. */
+            /** @description The limits and sale dates that the product's variants share. If both the item and its product set a limit or date, the item's own field shows the stricter of the two. */
             readonly productTerms?: {
                 /** @description A retired item cannot be ordered, and is missing from lists. */
                 readonly retired?: boolean;
-                /** @description Units that one order may have. */
+                /** @description The most units of this item that one order may have. */
                 readonly maxPerOrder?: number;
-                /** @description Units that one customer may buy or hold. */
+                /** @description The most units of this item that one customer may buy or hold. */
                 readonly maxPerCustomer?: number;
                 /**
                  * Format: date-time
@@ -71,11 +71,11 @@ export interface components {
                  * @description When sales end.
                  */
                 readonly availableUntil?: string;
-                /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
+                /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
                 readonly hidden?: boolean;
-                /** @description Its sale dates and limits also apply to the bundles that contain it. */
+                /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
                 readonly coversBundles?: boolean;
-                /** @description Sold units count as `committed` until they are shipped. */
+                /** @description If true, the item's sold units count as `committed` until they are shipped. */
                 readonly requiresShipping?: boolean;
             };
             readonly uses?: readonly {
@@ -83,7 +83,7 @@ export interface components {
                 readonly name: string;
                 readonly units: number;
             }[];
-            /** @description The free units of the item's own stock, if it also has `uses`. */
+            /** @description For a bundle that also has a stock of its own: the units of that stock that are neither held nor sold. */
             readonly ownQuantity?: number;
             /** @description The stock at each location. Absent if the item's only location has always been `default`. */
             readonly locations?: readonly components["schemas"]["LocationStock"][];
@@ -96,7 +96,7 @@ export interface components {
          *     }
          */
         readonly NewItem: {
-            /** @description The item's name, which must be unique and not only digits. Orders keep the name that they were placed under. */
+            /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
             readonly name: string;
             /** @description A longer name. */
             readonly title?: string;
@@ -106,9 +106,9 @@ export interface components {
             readonly sku?: string;
             /** @description The unit price in the currency's smallest unit, such as cents. */
             readonly priceMinor: number;
-            /** @description The initial stock. If omitted with `uses`, the item has no stock of its own. */
+            /** @description The initial stock. If you send `uses` and leave this out, the item is a bundle without a stock of its own. */
             readonly quantity?: number;
-            /** @description The location of `quantity`. Default: `default`. */
+            /** @description The location that gets the initial stock. If you leave it out, the location named `default` is used. */
             readonly location?: string;
             /** @description The units at each location, instead of `quantity`. */
             readonly locations?: readonly {
@@ -133,11 +133,11 @@ export interface components {
                 /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             })[];
-            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
+            /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
             readonly retired?: boolean | null;
-            /** @description Units that one order may have. `null` removes it. */
+            /** @description The most units of this item that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
-            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. With this limit, every order of the item must name its customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
@@ -146,18 +146,18 @@ export interface components {
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description When its sales end; not before `availableFrom`. `null` removes it.
+             * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;
-            /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
+            /** @description If true, units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -176,13 +176,13 @@ export interface components {
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
-            /** @description The item's name, which must be unique and not only digits. Orders keep the name that they were placed under. */
+            /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
             readonly name?: string;
             /** @description For a count: the units on the shelf, including those that are held or wait to be shipped. Leave out units that were sold while the item did not require shipping. */
             readonly onHand?: number;
             /** @description For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
             readonly expected?: number;
-            /** @description The location of `delta` or of a stocktake. By default `default`. */
+            /** @description The location whose stock `delta` or `onHand` changes. If you leave it out, the location named `default` is used. */
             readonly location?: string;
             /** @description The product of which it is a variant (docs/stock.md). `null` removes it. */
             readonly product?: string | null;
@@ -203,11 +203,11 @@ export interface components {
                 /** @description How many units of that item each sold unit takes. Default: 1. */
                 readonly units?: number;
             })[] | null;
-            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
+            /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
             readonly retired?: boolean | null;
-            /** @description Units that one order may have. `null` removes it. */
+            /** @description The most units of this item that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
-            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. With this limit, every order of the item must name its customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
@@ -216,18 +216,18 @@ export interface components {
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description When its sales end; not before `availableFrom`. `null` removes it.
+             * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;
-            /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
+            /** @description If true, units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         readonly Order: {
@@ -253,9 +253,9 @@ export interface components {
             readonly reference?: string;
             readonly customer?: string;
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
-            /** @description What was charged: the goods and the adjustments. Absent: `totalMinor`. */
+            /** @description What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`. */
             readonly grandTotalMinor?: number;
-            /** @description What the cancellation refunds. The feed shows 0 if it was paid elsewhere. */
+            /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider. */
             readonly refundMinor?: number;
             /** @description The id of the cancellation's refund. */
             readonly refundId?: number;
@@ -265,49 +265,49 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly refundReversedAt?: string;
-            /** @description What is still owed for this reversed refund. */
+            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
             readonly refundOwedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly refundCorrectedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */
             readonly refundPaidElsewhere?: boolean;
-            /** @description The part of `refundedMinor` that was paid elsewhere. Absent: 0. */
+            /** @description The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0. */
             readonly paidElsewhereMinor?: number;
-            /** @description The sum over returns, refunds and the cancellation, less reversals. Absent: 0. */
+            /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. If a refund lowered an earlier return and was then reversed, this includes the difference. Absent if no refund has changed these amounts, or if the order is cancelled. */
+            /** @description For each line, what a return of all its remaining units would refund. If an earlier return paid back less because of a refund that has since been reversed, the amount includes what that return withheld. Absent if no refund has changed these amounts, or if the order is cancelled. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop still owes for returns or the cancellation, because refunds were reversed. */
             readonly owedMinor?: number;
             /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. */
             readonly olderRefundSteps?: number;
-            /** @description Refunds without goods. */
+            /** @description The order's refunds for which no goods came back. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
-            /** @description How often the order has changed, for `ifRevision`. Absent: 0. */
+            /** @description How often the order has changed. Send it as `ifRevision` to have a request refused if the order changes again first. If the field is absent, its value is 0. */
             readonly revision?: number;
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description `metadata.payout`, if it was set after the order was placed. */
+            /** @description A copy of the order's `metadata.payout`, present only if that key was set after the order was placed. */
             readonly payoutNote?: string;
-            /** @description The reference of its hold, if the order has another. */
+            /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
             /**
-             * @description How it was paid, if a request has said so explicitly.
+             * @description How the order was paid, if a request has said so explicitly.
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
             /** @description The total that was paid for the order, if a request has stated it. */
             readonly paidMinor?: number;
-            /** @description The reference with which it was placed, if that was corrected. */
+            /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
             readonly exchange?: {
                 /** @description The order whose units were returned for this one. */
                 readonly of: number;
                 readonly creditMinor: number;
-                /** @description What the buyer has to pay. If it is negative, it is to be refunded. */
+                /** @description What the buyer has to pay for the new order after the credit. A negative amount is to be refunded to the buyer. */
                 readonly differenceMinor: number;
-                /** @description Only in `order-placed`: a difference that was paid elsewhere. `differenceMinor` is then 0. */
+                /** @description The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field, and its `differenceMinor` is then 0. */
                 readonly paidElsewhereMinor?: number;
             };
             /**
@@ -318,17 +318,17 @@ export interface components {
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
             /** Format: date-time */
             readonly cancelledAt?: string;
-            /** @description The order's returns. They leave its status `filled`. A later cancellation takes back only the remaining units. */
+            /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. The reply to a refund or return has one if `owedMinor` fell by more than was refunded. The reply to a correction has them if it has `misallocated`. */
+            /** @description Warnings for staff. The reply to a refund or return has a warning if `owedMinor` fell by more than was refunded. The reply to a refund's correction has warnings if it has the field `misallocated`. */
             readonly warnings?: readonly string[];
-            /** @description Only in the reply to a correction. Lists refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part. */
+            /** @description This field appears only in the reply to the correction of a wrong refund. It lists other refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part. */
             readonly misallocated?: readonly {
-                /** @description The refund to correct with `reallocate`. */
+                /** @description The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`. */
                 readonly refundId: number;
                 /** @description The amount that can now be moved back to the parts that the refund was meant for. */
                 readonly amountMinor: number;
-                /** @description Set if it is an exchange's credit, which cannot be corrected. */
+                /** @description If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected. */
                 readonly exchangedFor?: number;
             }[];
             readonly balance?: components["schemas"]["Balance"];
@@ -342,17 +342,17 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -362,14 +362,14 @@ export interface components {
                 /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
-                /** @description The line to which it applies, from 0. */
+                /** @description The index of the order's line to which the adjustment applies, counted from 0. */
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
                  * @enum {string}
                  */
                 readonly of?: "shipping";
@@ -381,17 +381,17 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -401,34 +401,34 @@ export interface components {
                 /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
-                /** @description The line to which it applies, from 0. */
+                /** @description The index of the order's line to which the adjustment applies, counted from 0. */
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
                  * @enum {string}
                  */
                 readonly of?: "shipping";
             }[];
         } | {
-            /** @description Several items, each with its own price limit. */
+            /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -438,14 +438,14 @@ export interface components {
                 /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
-                /** @description The line to which it applies, from 0. */
+                /** @description The index of the order's line to which the adjustment applies, counted from 0. */
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
                  * @enum {string}
                  */
                 readonly of?: "shipping";
@@ -456,7 +456,7 @@ export interface components {
             /** @description The lowest acceptable price per unit. */
             readonly minPriceMinor?: number;
             /**
-             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
              * @enum {string}
              */
             readonly type: "sell";
@@ -464,7 +464,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -474,7 +474,7 @@ export interface components {
             /** @description The lowest acceptable price per unit. */
             readonly minPriceMinor?: number;
             /**
-             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
              * @enum {string}
              */
             readonly type: "sell";
@@ -482,15 +482,15 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
         } | {
-            /** @description Several items, each with its own price limit. */
+            /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
             /**
-             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
              * @enum {string}
              */
             readonly type: "sell";
@@ -498,7 +498,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -518,22 +518,22 @@ export interface components {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
-                /** @description Whether the units were shipped. Required if the line has both kinds. */
+                /** @description Whether the returned units had been shipped. You must send this if the order's line has both shipped and unshipped units. */
                 readonly fulfilled?: boolean;
             }[];
-            /** @description `false`: the units are written off, instead of being sold again. */
+            /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description With `restock: false`: the location whose shelf lacks the unshipped units, as on the pick list. */
+            /** @description If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         readonly Hold: {
@@ -567,11 +567,11 @@ export interface components {
             };
             /** Format: date-time */
             readonly endedAt?: string;
-            /** @description The hold is an offer to a customer on a waiting list. */
+            /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
             /** @description True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference. */
             readonly settled?: boolean;
-            /** @description The payment arrived after the hold ended, and its units could not be retaken. */
+            /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
             /** @description The number of the order that a confirmed hold became. */
             readonly order?: number;
@@ -583,17 +583,17 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -606,38 +606,38 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
             /** @description The hold's duration in seconds. */
             readonly expiresIn?: number;
         } | {
-            /** @description Several items, each with its own price limit. */
+            /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -656,26 +656,26 @@ export interface components {
                 /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
-                /** @description The line to which it applies, from 0. */
+                /** @description The index of the order's line to which the adjustment applies, counted from 0. */
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
                  * @enum {string}
                  */
                 readonly of?: "shipping";
             }[];
             /** @description The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused. */
             readonly grandTotalMinor?: number;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
             /**
-             * @description With `retake`, an expired or released hold still becomes an order if its units can be bought. Otherwise the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.
+             * @description With `retake`, an expired or released hold still becomes an order if its units can be bought. If they cannot be bought, the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.
              * @enum {string}
              */
             readonly ifExpired?: "retake";
@@ -684,7 +684,7 @@ export interface components {
             readonly id: number;
             readonly url: string;
             /**
-             * @description `failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`, `retry` or `skip`. Both come with `error` and `failingSince`.
+             * @description `failing` means that the delivery of a change has failed, and is being retried. `failed` means that nothing is sent until you call `resume`, `retry` or `skip`. In both states, the webhook has the fields `error` and `failingSince`.
              * @enum {string}
              */
             readonly status: "active" | "failing" | "failed";
@@ -692,27 +692,27 @@ export interface components {
             readonly delivered: number;
             /** Format: date-time */
             readonly addedAt: string;
-            /** @description Only these events are sent, and `customer.erased`. Default: all. */
+            /** @description The types of event that the webhook sends; by default all. `customer.erased` is sent even if you do not list it. */
             readonly types?: readonly string[];
-            /** @description These events are never sent. */
+            /** @description The types of event that the webhook never sends. */
             readonly excludeTypes?: readonly string[];
-            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. So do the changes that belong to no hold or order. By default, all changes are sent one by one. */
+            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. The changes that belong to no hold or order also arrive in sequence among themselves. By default, all changes are sent one by one. */
             readonly concurrency?: number;
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. At 1,000, the webhook waits. */
+            /** @description Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. When this number reaches 1,000, the webhook takes on no further changes until it falls. */
             readonly pending?: number;
-            /** @description In the list: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
+            /** @description Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
             /**
              * Format: date-time
-             * @description Until then, deliveries are also signed with the previous secret.
+             * @description After the webhook got a new secret: the time until which deliveries are also signed with the previous secret.
              */
             readonly overlapEndsAt?: string;
-            /** @description After a removal: the number of undelivered changes. The feed keeps them. */
+            /** @description Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed. */
             readonly dropped?: number;
             /** @description True if more changes than `dropped` may be undelivered. */
             readonly countIncomplete?: boolean;
@@ -722,16 +722,16 @@ export interface components {
             readonly added: number;
             readonly changed: number;
             readonly unchanged: number;
-            /** @description Rows whose quantity was ignored. `job=count` reads them as a count, and `job=receive` adds them. */
+            /** @description The number of rows whose quantity was ignored, so that the item kept its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it. */
             readonly keptStocks: number;
             readonly problemCount: number;
-            /** @description Rows that are not items, such as those with only a picture. Warnings say why. */
+            /** @description The number of rows that were skipped because they describe no item, such as rows with only a picture. `warnings` gives the reasons. */
             readonly skipped: number;
             readonly addedLocations: readonly {
                 readonly name: string;
                 readonly sells: boolean;
             }[];
-            /** @description The problems that a dry run found. Otherwise a file with problems is refused. */
+            /** @description The problems that a dry run found. Without `dryRun`, a file with problems gets an error instead of this reply. */
             readonly problems: readonly components["schemas"]["FileProblem"][];
             readonly changes: readonly {
                 readonly line: number;
@@ -743,12 +743,12 @@ export interface components {
                 };
             }[];
             readonly warningCount: number;
-            /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most 100. */
+            /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. The list has at most 100 warnings. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
             readonly format: string;
             readonly encoding: string;
-            /** @description Which heading was read as which column. */
+            /** @description Which of the file's headings Bazaar used for each column that it knows, such as the quantity. */
             readonly columns: {
                 readonly [key: string]: string;
             };
@@ -759,24 +759,24 @@ export interface components {
             readonly sheet?: string;
             /** @description Set if the file was imported as a delivery. */
             readonly delivery?: {
-                /** @description The name as it was first given. */
+                /** @description The delivery's name, spelled as in its first import. */
                 readonly name: string;
                 /** @description The units that the delivery adds, or has added earlier. */
                 readonly units: number;
                 /** @description The units in the file that were not added. To add them, import them as a delivery with another name. */
                 readonly skippedUnits: number;
-                /** @description Set if this request added nothing, because an earlier one did. */
+                /** @description When an earlier request added this delivery. If the field is present, this request added nothing. */
                 readonly alreadyAddedAt?: string;
             };
             /** @description How many rows `skipUnknown` has skipped. */
             readonly unknownCount?: number;
-            /** @description The first 10000 of them. */
+            /** @description The first 10000 of the rows that `skipUnknown` has skipped. */
             readonly unknownItems?: readonly {
                 readonly line: number;
                 readonly name?: string;
                 readonly sku?: string;
             }[];
-            /** @description Locations in the file that may be existing ones under another name. Answer for each with `newLocation` or `sameLocation`. */
+            /** @description Locations in the file that may be existing ones under another name. Say what each one is, by importing again with the parameter `newLocation` or `sameLocation`. */
             readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {
@@ -788,9 +788,9 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description Add this to the location's `onHand` too. It counts held or sold units that lie at another location than the one where they were reserved. */
+            /** @description The change in held or sold units that lie at a different location from the one where they were reserved. If you compute a location's `onHand` from its movements, add this number too. */
             readonly displaced?: number;
-            /** @description The location's name. Absent: `default`. */
+            /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
             /** @description The change of the units at a location that does not sell. */
             readonly aside?: number;
@@ -800,7 +800,7 @@ export interface components {
             readonly name: string;
             readonly scopes: readonly ("read" | "checkout" | "stock" | "admin" | "fulfill")[];
             /**
-             * @description `suspended`: restored from a backup, and not accepted until it is resumed.
+             * @description Only an `active` key is accepted. A key is `suspended` after the market was restored from a backup, until you resume the key.
              * @enum {string}
              */
             readonly status: "active" | "revoked" | "suspended";
@@ -815,33 +815,33 @@ export interface components {
         readonly Access: {
             /** @enum {string} */
             readonly kind: "open" | "shop" | "private";
-            /** @description Requests per second that a front-end accepts from one buyer. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from one buyer. The value 0 means no limit. */
             readonly requestsPerBuyer: number;
-            /** @description Requests per second that a front-end accepts from all strangers at one address. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from all strangers at one address. The value 0 means no limit. */
             readonly requestsPerAddress: number;
-            /** @description Units that a buyer can hold at once. 0: no limit. */
+            /** @description Units that a buyer can hold at once. The value 0 means no limit. */
             readonly unitsPerBuyer: number;
-            /** @description How long a buyer can keep an item through repeated holds. 0: no limit. */
+            /** @description How long a buyer can keep an item through repeated holds. The value 0 means no limit. */
             readonly secondsPerItem: number;
-            /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
+            /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
         };
         readonly AccessChange: {
             /** @enum {string} */
             readonly kind?: "open" | "shop" | "private";
-            /** @description Requests per second that a front-end accepts from one buyer. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from one buyer. The value 0 means no limit. */
             readonly requestsPerBuyer?: number;
-            /** @description Requests per second that a front-end accepts from all strangers at one address. 0: no limit. */
+            /** @description Requests per second that a front-end accepts from all strangers at one address. The value 0 means no limit. */
             readonly requestsPerAddress?: number;
-            /** @description Units that a buyer can hold at once. 0: no limit. */
+            /** @description Units that a buyer can hold at once. The value 0 means no limit. */
             readonly unitsPerBuyer?: number;
-            /** @description How long a buyer can keep an item through repeated holds. 0: no limit. */
+            /** @description How long a buyer can keep an item through repeated holds. The value 0 means no limit. */
             readonly secondsPerItem?: number;
-            /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
+            /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
         };
         readonly Actor: {
-            /** @description The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand. */
+            /** @description The name of the API key that made the change. It is `BAZAAR_TOKEN` if the market's token was used, and `local` for a `bazaar` command. */
             readonly key: string;
             readonly keyId?: number;
             readonly buyer?: string;
@@ -869,13 +869,13 @@ export interface components {
              * @enum {string}
              */
             readonly paid: "provider" | "elsewhere" | "unpaid";
-            /** @description With `provider`: the payment's id. Without it, an exchange's order inherits its reference. */
+            /** @description The payment's id, if `paid` is `provider`. If you leave it out for an order that an exchange placed, that order takes the reference of the earlier order. */
             readonly reference?: string;
-            /** @description With `elsewhere` or a `reference`: the total paid for this order so far, at most what it costs. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid. */
+            /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid. */
             readonly amountMinor?: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -884,11 +884,11 @@ export interface components {
          *     }
          */
         readonly SettlementByHand: {
-            /** @description The purchase's `version` that you saw. */
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
             readonly version: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -899,10 +899,10 @@ export interface components {
          *     }
          */
         readonly PayoutOutcome: {
-            /** @description The purchase's `version` that you saw. */
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
             readonly version: number;
             /**
-             * @description What the comparison with the provider found. Staff must look at every outcome other than `settled`.
+             * @description What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.
              * @enum {string}
              */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
@@ -913,9 +913,9 @@ export interface components {
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
             /** @description The amount that is owed, missing or in doubt. */
             readonly amountMinor: number;
-            /** @description The sum of all failed transfers that the program has seen. By default it stays as it was. */
+            /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
-            /** @description The idempotency key of a transfer that may still be under way. The next transfer must be tried under this key first. An outcome without it releases the key. */
+            /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first. Recording an outcome without this field clears the stored key. */
             readonly transferKey?: string;
         };
         readonly Product: {
@@ -924,9 +924,9 @@ export interface components {
             readonly variants: number;
             /** @description A retired item cannot be ordered, and is missing from lists. */
             readonly retired?: boolean;
-            /** @description Units that one order may have. */
+            /** @description The most units of this item that one order may have. */
             readonly maxPerOrder?: number;
-            /** @description Units that one customer may buy or hold. */
+            /** @description The most units of this item that one customer may buy or hold. */
             readonly maxPerCustomer?: number;
             /**
              * Format: date-time
@@ -938,11 +938,11 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`. */
+            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
             readonly hidden?: boolean;
-            /** @description Its sale dates and limits also apply to the bundles that contain it. */
+            /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
-            /** @description Sold units count as `committed` until they are shipped. */
+            /** @description If true, the item's sold units count as `committed` until they are shipped. */
             readonly requiresShipping?: boolean;
             /** @description The product's previous name. Present only in the reply to a renaming, and in its entry in the change feed. */
             readonly formerName?: string;
@@ -955,11 +955,11 @@ export interface components {
         readonly ProductChange: {
             /** @description A new name. The product keeps its limits and its sale, and earlier purchases still count towards the limits. */
             readonly name?: string;
-            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
+            /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
             readonly retired?: boolean | null;
-            /** @description Units that one order may have. `null` removes it. */
+            /** @description The most units of this item that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
-            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. With this limit, every order of the item must name its customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
             /**
              * Format: date-time
@@ -968,12 +968,12 @@ export interface components {
             readonly availableFrom?: string | null;
             /**
              * Format: date-time
-             * @description When its sales end; not before `availableFrom`. `null` removes it.
+             * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description `true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
             readonly hidden?: boolean | null;
-            /** @description `true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count. `null` removes it. */
+            /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;
         };
         readonly Location: {
@@ -987,7 +987,7 @@ export interface components {
          */
         readonly NewLocation: {
             readonly name: string;
-            /** @description `false`: its units cannot be bought, as for damaged or incoming goods. */
+            /** @description If false, the units at this location cannot be bought. Use this for damaged or incoming goods. */
             readonly sells?: boolean;
         };
         readonly Transfer: {
@@ -1024,7 +1024,7 @@ export interface components {
                 readonly sku: string;
                 readonly quantity: number;
             })[];
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1038,9 +1038,9 @@ export interface components {
             /** @description Only holds with units of this item, directly or through a bundle. */
             readonly name?: string;
             readonly ids?: readonly string[];
-            /** @description `false`: the units are written off, instead of being sold again. */
+            /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         readonly Sale: {
@@ -1052,7 +1052,7 @@ export interface components {
             /** Format: date-time */
             readonly opensAt: string;
             readonly admissionSeconds: number;
-            /** @description The SHA-256 of the text of `seed`. */
+            /** @description The SHA-256 hash of `seed`, taken as text. It lets anybody check that the seed of the queue's lottery was fixed in advance. */
             readonly seedHash: string;
             /** @description How many buyers were let in. Absent only if sales figures are hidden from the caller. */
             readonly admitted?: number;
@@ -1062,12 +1062,12 @@ export interface components {
             readonly seed?: string;
             /** @description Units that can be bought now. */
             readonly available?: number;
-            /** @description Units in holds, which may come back. */
+            /** @description Units that holds reserve. They go back on sale if those holds expire or are released. */
             readonly held?: number;
             /** @description How many units an admitted buyer may order or hold, if that is limited. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description How the stock limits the number of admitted buyers. Absent: `total`.
+             * @description How the stock limits the number of admitted buyers. If the field is absent, the pacing is `total`.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1091,7 +1091,7 @@ export interface components {
         readonly NewSale: {
             readonly name: string;
             readonly items?: readonly string[];
-            /** @description Products whose variants are all included, even future ones. */
+            /** @description The products in the sale. All their variants belong to the sale, even those that you add later. */
             readonly products?: readonly string[];
             /**
              * Format: date-time
@@ -1111,32 +1111,32 @@ export interface components {
             readonly admissionSeconds?: number;
         };
         readonly Place: {
-            /** @description The buyer's ticket. Send it with the next call, and with the order or hold. */
+            /** @description The buyer's ticket. Send it each time that you poll the queue, and with the order or hold. */
             readonly ticket: string;
             /**
-             * @description `missed`: the buyer missed their turn, and is now last.
+             * @description The buyer's state in the queue. `missed` means that the buyer missed their turn, and is now last.
              * @enum {string}
              */
             readonly status: "waiting" | "admitted" | "missed" | "sold-out";
-            /** @description Seconds until the next poll; several minutes in a long queue. A buyer who stops polling counts as gone. */
+            /** @description How many seconds to wait before polling the queue again, which can be several minutes in a long queue. A buyer who stops polling is treated as having left. */
             readonly retryIn: number;
             /** @enum {string} */
             readonly sale: "scheduled" | "open" | "paused" | "ended";
             /** @description Units that can be bought now. */
             readonly available: number;
-            /** @description Units in holds, which may come back. */
+            /** @description Units that holds reserve. They go back on sale if those holds expire or are released. */
             readonly held: number;
             /** @description Seconds until the opening. */
             readonly opensIn?: number;
-            /** @description Lower values are admitted first. Derived from the arrival time and the seed. */
+            /** @description The buyer's rank in the queue, computed from their arrival time and the sale's random `seed`. Buyers with lower ranks are admitted first. */
             readonly rank?: number;
-            /** @description An estimate. 1 is next. */
+            /** @description The buyer's estimated place in the queue, where 1 is the next to be admitted. */
             readonly place?: number;
             /** @description Seconds for which the admission lasts. */
             readonly expiresIn?: number;
         };
         readonly WaitingListEntry: {
-            /** @description The entry's id. When units are offered to the customer, their hold gets the same id. */
+            /** @description The id of the waiting-list entry. When units are offered to the customer, their hold gets the same id. */
             readonly id: string;
             /** @enum {string} */
             readonly status: "waiting" | "left";
@@ -1148,7 +1148,7 @@ export interface components {
             readonly reference?: string;
             /** @description The place among the entries that wait for the same stock. 1 is the first. */
             readonly place?: number;
-            /** @description In the list: the duration of its offer, in seconds. */
+            /** @description For how many seconds units will be reserved once they are offered to this customer. Only `GET /waiting-list` shows this field. */
             readonly expiresIn?: number;
         };
         /**
@@ -1160,13 +1160,13 @@ export interface components {
         readonly NewWaitingListEntry: {
             readonly name?: string;
             readonly sku?: string;
-            /** @description How many units the customer wants; by default 1. They are offered only all together. */
+            /** @description How many units the customer wants; by default 1. The customer gets an offer only when that many units are available. */
             readonly quantity?: number;
             /** @description The customer who waits. Required unless the request has a buyer's token. */
             readonly customer?: string;
-            /** @description The offer gets this reference. */
+            /** @description Your own label. When units are offered to the customer, the hold that reserves them gets it as its `reference`. */
             readonly reference?: string;
-            /** @description The offer's duration in seconds. Requires an API key. */
+            /** @description For how many seconds offered units stay reserved for the customer. Only a caller with an API key may set this. */
             readonly expiresIn?: number;
         } & (unknown | unknown);
         readonly SalesReport: {
@@ -1191,7 +1191,7 @@ export interface components {
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
-                /** @description Payments for this period's orders. An exchange counts with its difference. */
+                /** @description Payments for this period's orders. For an exchange, only the price difference counts. */
                 readonly paidMinor?: number;
                 /** @description Refunds in this period, for orders of any date, minus reversals. */
                 readonly refundedMinor?: number;
@@ -1204,9 +1204,9 @@ export interface components {
                     readonly refundedMinor: number;
                     readonly netMinor: number;
                     readonly label?: string;
-                    /** @description This row sums all taxes except the 100 largest. */
+                    /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The sales on which the tax was charged, without the tax. Needs rules version 11. */
+                    /** @description The sales on which the tax was charged, without the tax. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1236,7 +1236,7 @@ export interface components {
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
-                /** @description Payments for this period's orders. An exchange counts with its difference. */
+                /** @description Payments for this period's orders. For an exchange, only the price difference counts. */
                 readonly paidMinor?: number;
                 /** @description Refunds in this period, for orders of any date, minus reversals. */
                 readonly refundedMinor?: number;
@@ -1249,9 +1249,9 @@ export interface components {
                     readonly refundedMinor: number;
                     readonly netMinor: number;
                     readonly label?: string;
-                    /** @description This row sums all taxes except the 100 largest. */
+                    /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The sales on which the tax was charged, without the tax. Needs rules version 11. */
+                    /** @description The sales on which the tax was charged, without the tax. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1280,22 +1280,22 @@ export interface components {
                 readonly id: number;
                 readonly name: string;
                 readonly quantity: number;
-                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
                 readonly sku?: string;
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. In the reply to a change, it shows the locations where the order reserved them instead. */
+            /** @description The pick list: which units to take from which location. In the reply to a request that changes the order, the list shows where the order reserved the units. */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
                 readonly name: string;
                 readonly quantity: number;
                 readonly location: string;
-                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
                 readonly sku?: string;
             }[];
-            /** @description The buyer has got the whole payment back. */
+            /** @description True if the order's whole payment has been refunded. */
             readonly fullyRefunded: boolean;
             readonly customer?: string;
             readonly metadata?: {
@@ -1307,9 +1307,9 @@ export interface components {
              */
             readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
-            /** @description How often the order has changed, for `ifRevision`. Absent: 0. */
+            /** @description How often the order has changed. Send it as `ifRevision` to have a request refused if the order changes again first. If the field is absent, its value is 0. */
             readonly revision?: number;
-            /** @description With `location`: the units that this location packs, as a body for the request that ships them. Its parts may include some to fetch from elsewhere. Absent if the location only supplies parts for a bundle that another one packs. */
+            /** @description If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. Absent if the location only supplies parts for a bundle that another one packs. */
             readonly parcel?: {
                 readonly lines: readonly {
                     readonly line: number;
@@ -1321,28 +1321,28 @@ export interface components {
                     readonly name: string;
                     readonly quantity: number;
                     readonly location: string;
-                    /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                    /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
                     readonly sku?: string;
                 }[];
             };
-            /** @description The buyer has yet to pay some or all of it, or of an earlier order of its purchase. The reply to a change omits this. */
+            /** @description True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field. */
             readonly unpaid?: boolean;
             /** @description Replaces `unpaid` if the order is not recorded as fully paid, and the unpaid amount is unknown. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
             readonly dryRun: boolean;
-            /** @description Parcels that are recorded now. */
+            /** @description The number of parcels that this import records. */
             readonly shipped: number;
-            /** @description Parcels that were recorded without a tracking text, and get it now. */
+            /** @description The number of parcels that had been recorded without a tracking text, and get one from this import. */
             readonly tracked: number;
-            /** @description Parcels whose order had their tracking text already. */
+            /** @description The number of parcels that change nothing, because their order already has a parcel with that tracking text. */
             readonly unchanged: number;
-            /** @description Rows without a tracking text, or with a status such as `Void`. */
+            /** @description The number of rows that were skipped because they have no tracking text, or a status such as `Void`. */
             readonly skipped: number;
             /** @description Orders that have a parcel of this file, and still have units to ship. */
             readonly partial: readonly number[];
-            /** @description Parcels that are not recorded. `line` is that of the file. */
+            /** @description The parcels that could not be recorded, each with its line in the file. */
             readonly problems: readonly {
                 readonly line: number;
                 readonly order: number;
@@ -1351,7 +1351,7 @@ export interface components {
             /** @description What is skipped, or perhaps not read as you meant it. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             readonly encoding: string;
-            /** @description Which heading was read as which column. */
+            /** @description Which of the file's headings Bazaar used for each column that it knows, such as the quantity. */
             readonly columns: {
                 readonly [key: string]: string;
             };
@@ -1361,18 +1361,18 @@ export interface components {
             readonly sheet?: string;
         };
         readonly Purchase: {
-            /** @description The first order and those of its exchanges, oldest first. */
+            /** @description The numbers of the purchase's orders, oldest first: the original order, and the orders that its exchanges placed. */
             readonly orders: readonly number[];
-            /** @description The distinct payment references of these orders, oldest first. */
+            /** @description The distinct payment references of the purchase's orders, oldest first. */
             readonly references: readonly string[];
             /** @description The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out. */
             readonly unreferencedOrders: readonly number[];
             /** @description Orders that are left out, because a restore dropped them or the purchase has more than 200. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand. */
+            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. The field is absent if `missingOrders` lists an order, if another purchase names one of the same payments, or if staff ever settled the purchase by hand. */
             readonly providerBalanceMinor?: number;
-            /** @description Changes whenever the purchase's money or its payout's outcome changes. It is the log position of that change. If it is absent, the market cannot record outcomes yet. */
+            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. It is absent if the market's rules version is too old to record the outcomes of payouts. */
             readonly version?: number;
             /** @description How each order was paid. */
             readonly payments?: readonly {
@@ -1385,32 +1385,32 @@ export interface components {
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
-                /** @description What the buyer has yet to pay for it, if anything. */
+                /** @description What the buyer has yet to pay for this order, if anything. */
                 readonly unpaidMinor?: number;
                 /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. */
                 readonly unpaidUnknown?: boolean;
             }[];
-            /** @description Payment ids from before a correction, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field. */
+            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
-            /** @description Up to 20 orders of other purchases that name one of its payments, or did when a restore dropped them. */
+            /** @description Up to 20 orders of other purchases that name one of this purchase's payments. Orders that a restore has dropped count too. */
             readonly sharedWith?: readonly number[];
-            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. It excludes refunds that were offset against the unpaid rest of a partial payment. */
+            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. If the buyer paid only in part, it excludes refunds that merely lowered what the buyer still owes. */
             readonly payableMinor?: number;
-            /** @description The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
+            /** @description The part of `payableMinor` that your payout program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
             readonly confirmedMinor?: number;
-            /** @description The last settlement by hand. */
+            /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's money has changed since. */
+                /** @description False if the purchase's payments or refunds have changed since this was recorded. */
                 readonly current: boolean;
-                /** @description The sum of all failed transfers that the program has seen. */
+                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. */
                 readonly failedMinor: number;
             };
-            /** @description The latest outcome. */
+            /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
             readonly payout?: {
                 /**
-                 * @description What the comparison with the provider found. Staff must look at every outcome other than `settled`.
+                 * @description What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
@@ -1419,21 +1419,21 @@ export interface components {
                 readonly position: number;
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's money has changed since. */
+                /** @description False if the purchase's payments or refunds have changed since this was recorded. */
                 readonly current: boolean;
-                /** @description The sum of all failed transfers that the program has seen. */
+                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. */
                 readonly failedMinor: number;
                 /**
                  * @description Why the outcome is `unknown` or `refused`.
                  * @enum {string}
                  */
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-                /** @description The idempotency key of a transfer that may still be under way. The next transfer must be tried under this key first. */
+                /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first. */
                 readonly transferKey?: string;
-                /** @description Whether staff recorded it. */
+                /** @description True if staff recorded this result, and not the payout program. */
                 readonly byHand?: boolean;
             };
-            /** @description Why staff must look at it. */
+            /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
             readonly need?: {
                 /**
                  * @description What is wrong.
@@ -1451,7 +1451,7 @@ export interface components {
          *     }
          */
         readonly RefundCorrection: {
-            /** @description The wrong refund, which may be that of a return or the cancellation. */
+            /** @description The id of the refund to correct. It may also be the refund of a return, or of the order's cancellation. */
             readonly refundId: number;
             /** @description The right amount, or 0 to withdraw the refund. */
             readonly refundMinor?: number;
@@ -1460,19 +1460,19 @@ export interface components {
              * @enum {string}
              */
             readonly of?: "goods" | "shipping" | "fee" | "order";
-            /** @description Instead of `of`: the line that it is for, from 0. */
+            /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description The right reference. The old one stays, unless `paidElsewhere` changes. */
+            /** @description The corrected reference. If you leave it out, the refund keeps its old reference, unless you change `paidElsewhere`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description Divides the refund anew among goods, shipping and fees, even if its amount stays. Use it for a refund that `misallocated` names. Default: false. */
+            /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
             /** @description If the wrong refund made a later return or cancellation refund too little, the correction adds a refund of the difference. True marks that refund as paid outside the payment provider. Default: false. */
             readonly freedPaidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1518,7 +1518,7 @@ export interface components {
             readonly advice: string;
         };
         readonly Admission: {
-            /** @description Send it with the customer's order or hold. */
+            /** @description The proof that the customer is admitted to the sale. Send it with the customer's order or hold. */
             readonly ticket: string;
             /** @description Seconds for which the admission lasts, from when it was issued. */
             readonly expiresIn: number;
@@ -1535,9 +1535,9 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another parcel took that unit, it leaves the location that has its substitute. */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another order's parcel has taken the reserved unit, the unit that replaces it is sent from its own location. */
             readonly location?: string;
-            /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. List all parts of a line, or none. `location` applies to the other lines. */
+            /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`. */
             readonly parts?: readonly {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
@@ -1550,11 +1550,11 @@ export interface components {
                 readonly quantity: number;
                 readonly location: string;
             }[];
-            /** @description For example the carrier and the parcel's number. */
+            /** @description The parcel's tracking text, for example the carrier and the parcel's number. */
             readonly tracking?: string;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1566,9 +1566,9 @@ export interface components {
         readonly TrackingChange: {
             readonly id: number;
             readonly tracking: string | null;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1583,15 +1583,15 @@ export interface components {
              * @enum {string}
              */
             readonly of?: "goods" | "shipping" | "fee";
-            /** @description Instead of `of`: the line that it is for, from 0. */
+            /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
             /** @description Your text for the refund, such as a dispute's id. A refund with a reference counts as paid outside the payment provider, unless you send `paidElsewhere: false`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1601,9 +1601,9 @@ export interface components {
          */
         readonly RefundReversal: {
             readonly refundId: number;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1627,31 +1627,31 @@ export interface components {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
-                /** @description Whether the units were shipped. Required if the line has both kinds. */
+                /** @description Whether the returned units had been shipped. You must send this if the order's line has both shipped and unshipped units. */
                 readonly fulfilled?: boolean;
             }[];
-            /** @description `false`: the units are written off, instead of being sold again. */
+            /** @description If false, the units are written off, instead of going back on sale. */
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description With `restock: false`: the location whose shelf lacks the unshipped units, as on the pick list. */
+            /** @description If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
             readonly lines: readonly components["schemas"]["LineToBuy"][];
-            /** @description The id of the payment for the difference. Default: the old order's reference. */
+            /** @description The id of the payment with which the buyer paid the exchange's price difference. Default: the old order's reference. */
             readonly reference?: string;
             /** @description The new order's customer. Default: the old order's customer. */
             readonly customer?: string;
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
-            /** @description The ticket from a sale's queue. */
+            /** @description The ticket that the buyer got on joining a sale's queue. */
             readonly ticket?: string;
             /** @description The locations that may supply the units. The first one with enough stock supplies everything. If none has enough, the units are taken from one after the other. Default: all selling locations. */
             readonly from?: readonly string[];
-            /** @description `false`: all units must come from one location. */
+            /** @description If false, all units must come from one location. */
             readonly split?: boolean;
             readonly adjustments?: readonly {
                 /** @enum {string} */
@@ -1659,27 +1659,27 @@ export interface components {
                 /** @description The amount. Only a discount is negative. */
                 readonly amountMinor: number;
                 readonly label?: string;
-                /** @description The line to which it applies, from 0. */
+                /** @description The index of the order's line to which the adjustment applies, counted from 0. */
                 readonly line?: number;
                 /** @description Whether the prices already contain this tax. */
                 readonly included?: boolean;
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description For a discount or tax that belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
                  * @enum {string}
                  */
                 readonly of?: "shipping";
             }[];
             /** @description The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused. */
             readonly differenceMinor?: number;
-            /** @description The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it. */
+            /** @description The id of the customer's offer from a waiting list. The new order takes the offered units at the offer's prices, and `lines` must match the offer. */
             readonly offer?: string;
-            /** @description Whether the difference, in either direction, is paid outside the payment provider, as in cash. */
+            /** @description Whether the exchange's price difference is paid or refunded outside the payment provider, for example in cash. */
             readonly paidElsewhere?: boolean;
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         /**
@@ -1690,19 +1690,19 @@ export interface components {
          *     }
          */
         readonly OrderChange: {
-            /** @description The shop's key-value strings, at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
             readonly metadata: {
                 readonly [key: string]: string | null;
             };
-            /** @description The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused. */
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
-            /** @description Why the stock changes. The feed shows it. */
+            /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
             readonly coversBundles?: boolean;
-            /** @description If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number. */
+            /** @description If this is set, a sale that you create without `unitsPerBuyer` lets each buyer take as many units as the highest purchase limit of its items. If the items have no limits, each buyer may take this number of units. */
             readonly saleUnitsPerBuyer?: number;
         };
         /**
@@ -1724,7 +1724,7 @@ export interface components {
             readonly sells?: boolean;
             /** @description Sold units that are not shipped yet. Absent if the item does not ship, or if sales figures are hidden from the caller. */
             readonly committed?: number;
-            /** @description Units on the shelf: available, held and committed ones. Present whenever `committed` is. */
+            /** @description Units on the shelf: available, held and committed ones. This field is present whenever `committed` is present. */
             readonly onHand?: number;
         };
         readonly OrderLine: {
@@ -1733,18 +1733,18 @@ export interface components {
             readonly quantity: number;
             readonly price: number;
             readonly priceMinor: number;
-            /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+            /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
             readonly sku?: string;
-            /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
+            /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
             readonly from?: readonly components["schemas"]["LineSource"][];
             /** @description For a bundle: the units of other items that each of its units contained. */
             readonly uses?: readonly {
                 readonly id: number;
                 readonly name: string;
                 readonly units: number;
-                /** @description The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13. */
+                /** @description The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13. */
                 readonly sku?: string;
-                /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
+                /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
                 readonly from?: readonly components["schemas"]["LineSource"][];
             }[];
             /** @description For a line that requires shipping: the units still to ship. */
@@ -1763,7 +1763,7 @@ export interface components {
             readonly of?: "shipping";
             readonly taxableMinor?: number;
         };
-        /** @description What the refund gives back. Without included taxes, the amounts add up to `refundMinor`. */
+        /** @description This object divides a refund into its parts. They add up to the refund's `refundMinor`, if you leave out the taxes that are marked `included`. */
         readonly RefundBreakdown: {
             readonly goodsMinor: number;
             /** @description The refund's share of the discounts, which is negative or 0. */
@@ -1780,14 +1780,14 @@ export interface components {
             /** Format: date-time */
             readonly at: string;
             readonly refundMinor: number;
-            /** @description `(erased)` once the customer is erased. */
+            /** @description Your own label for the refund. It reads `(erased)` once the order's customer has been erased. */
             readonly reference?: string;
             /** @enum {string} */
             readonly of?: "goods" | "shipping" | "fee";
             readonly line?: number;
             /** @description The `refundId` of the refund that this one replaces. */
             readonly corrects?: number;
-            /** @description Present if a correction added this refund, because the wrong refund had made a later return or cancellation refund too little. It is the correction's `refundId`. */
+            /** @description A refund that was too high can make a later return or cancellation pay back too little. Correcting the wrong refund then adds a refund of the difference, in which this field is the correction's `refundId`. */
             readonly freedBy?: number;
             /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
@@ -1797,7 +1797,7 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description What is still owed for this reversed refund. */
+            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
             readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
@@ -1814,7 +1814,7 @@ export interface components {
                 readonly quantity: number;
             }[];
             readonly location?: string;
-            /** @description The locations from which the parcel's units were taken. Present if there are several, and the order had reserved the units elsewhere. */
+            /** @description The locations from which the parcel's units were taken. The field is present if the units came from several locations, and the order had reserved them elsewhere. */
             readonly parts?: readonly components["schemas"]["PickedPart"][];
             readonly tracking?: string;
             /** Format: date-time */
@@ -1827,16 +1827,16 @@ export interface components {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
-                /** @description Only if the units had been shipped. */
+                /** @description Present if the returned units had been shipped. */
                 readonly fulfilled?: boolean;
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
-            /** @description Where the units went, or were missing. Absent if the request named no location. */
+            /** @description The location to which the units were returned, or at which they were written off as missing. Absent if the request named no location. */
             readonly location?: string;
-            /** @description What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units. */
+            /** @description What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units. */
             readonly refundMinor?: number;
-            /** @description The order towards which the refund was credited. Do not pay it out. */
+            /** @description If the return was part of an exchange: the number of the new order, towards which the refund was credited. Do not pay such a refund out to the buyer. */
             readonly exchangedFor?: number;
             /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
@@ -1846,13 +1846,13 @@ export interface components {
              * @description When the refund was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description What is still owed for this reversed refund. */
+            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
             readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
             /** @description True if the buyer got the money without the payment provider. */
             readonly paidElsewhere?: boolean;
-            /** @description How much this return refunded too much, because earlier refunds had already paid back part of the units' price. Absent: 0. */
+            /** @description How much this return refunded too much, because earlier refunds had already paid back part of the units' price. If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;
         };
         readonly Balance: {
@@ -1863,7 +1863,7 @@ export interface components {
             readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
             /** @description What the buyer or the shop owes. It is positive. */
             readonly amountMinor?: number;
-            /** @description The total that the payment provider should have refunded. Present until a payout program confirms it. `owedBy` and `amountMinor` assume that exactly this total was refunded. */
+            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. `owedBy` and `amountMinor` assume that exactly this total was refunded. */
             readonly providerRefundsMinor?: number;
         };
         readonly LineToBuy: {
@@ -1905,18 +1905,18 @@ export interface components {
             readonly error: string;
             /**
              * Format: date-time
-             * @description When the first attempt failed. Resuming or moving the webhook resets it.
+             * @description When the first attempt to deliver this change failed. Resuming the webhook or changing its URL resets this time.
              */
             readonly since: string;
         };
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
-            /** @description Set if the problem is a question. Send the file again with the `answer` of one choice. */
+            /** @description The possible answers, if Bazaar needs you to say how to read the file. Send the file again with the `answer` of one choice. */
             readonly choices?: readonly {
                 /** @description The value for the parameter `answer`. */
                 readonly answer: string;
-                /** @description The choice in words. */
+                /** @description A description of the choice, to show to a person. */
                 readonly label: string;
                 /** @description How many units the rows in question add up to with this choice. */
                 readonly units?: number;

@@ -294,7 +294,7 @@ export class BazaarClient {
   }
 
   /**
-   * Record the parcels listed in a spreadsheet (docs/shipping.md). The call is idempotent. See `POST /to-ship/import`.
+   * Record the parcels listed in a spreadsheet (docs/shipping.md). Importing the same file again changes nothing. See `POST /to-ship/import`.
    */
   async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
     return await importParcels(this.#api, file, dryRun);
@@ -388,7 +388,7 @@ export class BazaarClient {
   }
 
   /**
-   * Withdraw a recorded refund. This can leave a debt (docs/reference/reversals.md), so prefer `correctRefund`.
+   * Withdraw a recorded refund. The shop may then still owe the buyer money (docs/reference/reversals.md), so prefer `correctRefund`.
    * See `POST /orders/{number}/refunds/reverse`.
    */
   async reverseRefund(
@@ -462,7 +462,7 @@ export class BazaarClient {
   /**
    * Call this from the payment provider's callback. It confirms the hold, even one that has expired or was released,
    * and says whether the payment became an order or must be refunded. Repeating the call gives the same outcome, with
-   * any idempotency key. If it throws, do not refund. See `POST /holds/{id}/confirm`.
+   * any idempotency key. If the call throws, do not refund the payment. See `POST /holds/{id}/confirm`.
    */
   async settlePayment(
     holdId: string,
@@ -556,7 +556,7 @@ export class BazaarClient {
     return reply.sales(await this.#api.get("/-/sales"));
   }
 
-  /** List likely misconfigurations of running sales and bundles. `item` is an item's id. See `GET /sale-warnings`. */
+  /** List likely misconfigurations of running sales and bundles. To get only the warnings about one item, pass its id as `item`. See `GET /sale-warnings`. */
   async saleWarnings(filter: { readonly item?: number } = {}): Promise<S.SaleWarning[]> {
     return reply.saleWarnings(await this.#api.readCurrent("/-/sale-warnings", { ...filter }));
   }
@@ -576,7 +576,7 @@ export class BazaarClient {
 
   /**
    * Poll a sale's queue at the interval that the market requests, until the buyer is admitted or the sale is sold out.
-   * A buyer who misses their admission rejoins at the end of the queue. Once the call has a ticket, it has no deadline
+   * A buyer who misses their admission rejoins at the end of the queue. Once the buyer has joined, the call has no deadline
    * and survives any outage. See `POST /sales/{name}/queue`.
    */
   async waitInQueue(sale: string, options: S.WaitOptions = {}): Promise<S.WaitResult> {

@@ -405,7 +405,7 @@ export interface ImportOptions {
   readonly setStock?: boolean;
   /**
    * Makes the file a delivery with this name, such as the number of its delivery note. Its quantities are added to the
-   * stock. Repeating the name adds nothing. This only warns where `receiveDelivery` asks.
+   * stock. A second import under the same name adds nothing. This only warns where `receiveDelivery` asks.
    */
   readonly delivery?: string;
   /**

@@ -36,7 +36,7 @@ const commonMetricFamilies = {
 const itemQueryFamilies = {
   bazaar_position: {
     type: "gauge",
-    help: "Position of the last command that the process has applied. A restore makes it jump.",
+    help: "Position of the last command that the process has applied. The position jumps when the market is restored from a backup.",
   },
   bazaar_lists_waiting: {
     type: "gauge",
@@ -58,7 +58,7 @@ const termMetricFamily = {
 const engineMetricFamily = {
   bazaar_engine_failing: {
     type: "gauge",
-    help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
+    help: "1 if etcd or PostgreSQL, whichever keeps the log, keeps refusing the process's requests or does not answer them.",
   },
 } as const;
 
@@ -99,7 +99,7 @@ const replicaFamilies = {
   },
   bazaar_replica_in_doubt: {
     type: "gauge",
-    help: "1 if the end of the replica's log was damaged at the start and it has not caught up yet: its vote counts only if all replicas agree.",
+    help: "1 if the replica found the end of its log damaged when it started, and has not caught up yet. Until it has, its vote for a leader counts only if all replicas agree.",
   },
   bazaar_log_last_index: {
     type: "gauge",
@@ -116,7 +116,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "On the leader: the log entries that the archive cannot restore, as a fraction of their limit in etcd or PostgreSQL. Above 1, the oldest are removed.",
+    help: "On the leader: the log entries that the archive cannot restore yet, as a fraction of how many are kept in etcd or PostgreSQL. Above 1, the oldest of these entries are removed from the log.",
   },
   bazaar_archive_failing: {
     type: "gauge",
@@ -124,14 +124,17 @@ const replicaFamilies = {
   },
   bazaar_archive_restorable: {
     type: "gauge",
-    help: "1 if the archive has a full copy, and no gap after it.",
+    help: "1 if the archive has a full copy of the market, and no gap in the log after that copy.",
   },
   bazaar_archive_full_copy_timestamp_seconds: {
     type: "gauge",
     help: "Unix time of the newest full copy in the archive; 0 if none is known.",
   },
   bazaar_archive_warnings: { type: "gauge", help: "Warnings that await `bazaar archive acknowledge`." },
-  bazaar_archive_gaps: { type: "gauge", help: "Periods between two full copies that cannot be restored." },
+  bazaar_archive_gaps: {
+    type: "gauge",
+    help: "Number of periods, between two of the archive's full copies, to which the market cannot be restored.",
+  },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {
     type: "histogram",
@@ -156,18 +159,21 @@ const replicaFamilies = {
   },
   bazaar_store_damaged: {
     type: "gauge",
-    help: "1 if the last scrub found damage in the replica's database.",
+    help: "1 if the last scrub (a background check of the replica's database) found damage.",
   },
   bazaar_store_scrub_finished_timestamp_seconds: {
     type: "gauge",
-    help: "Unix time at which the last scrub of the replica's database finished; 0 if none has since its start.",
+    help: "Unix time at which the last background check of the replica's database finished; 0 if none has finished since the replica started.",
   },
   bazaar_replicas_differ: {
     type: "gauge",
-    help: "1 if the replica has seen different state hashes, and not all replicas have agreed since.",
+    help: "1 if this replica has seen that the replicas' copies of the market have different hashes. It returns to 0 once all replicas agree.",
   },
   bazaar_disk_full: { type: "gauge", help: "1 if the replica's disk is full: it accepts no new entries." },
-  bazaar_leases: { type: "gauge", help: "Front-ends that hold a lease from this leader." },
+  bazaar_leases: {
+    type: "gauge",
+    help: "Front-ends that hold a lease from this leader, which allows them to answer from their caches.",
+  },
   bazaar_invalidations_total: {
     type: "counter",
     help: "Entries for which this leader sent cache invalidations to front-ends.",
@@ -177,7 +183,10 @@ const replicaFamilies = {
 
 /** The metrics of front-ends. Features add more, through `featureMetrics` in api/routes/index.ts. */
 const frontendFamilies = {
-  bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
+  bazaar_draining: {
+    type: "gauge",
+    help: "1 if the front-end's host is being prepared for a stop, as by `bazaar drain`.",
+  },
   bazaar_leader_known: {
     type: "gauge",
     help: "1 if the front-end knows the leader, so that orders can be placed.",
@@ -185,7 +194,7 @@ const frontendFamilies = {
   bazaar_errors_total: {
     type: "counter",
     labels: ["reason"],
-    help: "Errors returned to clients, by reason. Each order of a batch counts.",
+    help: "Errors returned to clients, by reason. Each order of a batch is counted separately.",
   },
   bazaar_rejected_total: {
     type: "counter",
@@ -203,7 +212,10 @@ const frontendFamilies = {
     type: "gauge",
     help: "Time until the TLS certificate in use expires.",
   },
-  bazaar_certificate_lifetime_seconds: { type: "gauge", help: "How long that certificate is valid in all." },
+  bazaar_certificate_lifetime_seconds: {
+    type: "gauge",
+    help: "Total period of validity of the TLS certificate in use.",
+  },
   bazaar_connections: { type: "gauge", help: "Open client connections." },
   bazaar_connections_max: {
     type: "gauge",
@@ -220,14 +232,18 @@ const frontendFamilies = {
   bazaar_http_request_duration_seconds: {
     type: "histogram",
     labels: ["route"],
-    help: "Time from reading the headers of a request to its reply, by route; `cached`: found in the cache by its URL.",
+    help: "Time from reading the headers of a request to its reply, by route. Requests whose URL was found in the cache have the route `cached`.",
   },
   bazaar_orders_pending: { type: "gauge", help: "Orders that wait for their result." },
   bazaar_orders_resent_total: {
     type: "counter",
     help: "Orders that were resent with the same id after the leader was lost.",
   },
-  bazaar_reads_total: { type: "counter", labels: ["outcome"], help: "Reads by outcome." },
+  bazaar_reads_total: {
+    type: "counter",
+    labels: ["outcome"],
+    help: "Read requests that the front-end has answered, by outcome.",
+  },
   bazaar_cache_reads_total: {
     type: "counter",
     labels: ["cache"],
@@ -245,11 +261,11 @@ const frontendFamilies = {
   },
   bazaar_lease_held: {
     type: "gauge",
-    help: "1 if the front-end holds a lease and may answer from its cache.",
+    help: "1 if the front-end holds a lease, which is the leader's permission to answer from the cache.",
   },
   bazaar_lease_lapses_total: {
     type: "counter",
-    help: "Leases that expired or were lost. Each time the whole cache is cleared.",
+    help: "How often the front-end's lease (its permission to answer from the cache) expired or was lost. Each time, the front-end clears its whole cache.",
   },
   bazaar_replicas_connected: { type: "gauge", help: "Order replicas that the front-end is connected to." },
   bazaar_catalogs_connected: { type: "gauge", help: "Catalogs that the front-end is connected to." },

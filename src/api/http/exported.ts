@@ -32,7 +32,7 @@ export const csvStyleParameters = {
     timeZone,
   ),
   raw: parameter(
-    "With `format=csv`: write texts as typed, without an apostrophe before `=`, `+`, `-` and `@`. Never open such a file in a spreadsheet, which would run buyers' formulas.",
+    "If true, the CSV export has texts as they were typed, without the protective apostrophe before a leading `=`, `+`, `-` and `@`. Never open such a file in a spreadsheet, which would run buyers' formulas.",
     queryBoolean,
   ),
 };

@@ -243,7 +243,7 @@ export function actorForCommands(
 
 /** The optional body field `note` of requests that change the stock. */
 export const noteField = {
-  note: optionalOrNull(describe("Why the stock changes. The feed shows it.", text)),
+  note: optionalOrNull(describe("Your reason for the change. The change feed shows this note.", text)),
 };
 
 /** Returns a route's reply schemas keyed by media type. A single schema counts as `application/json`. */

@@ -36,11 +36,12 @@ const replyHeaderDescriptions = {
   "Bazaar-Position": "The log position of the state that the answer shows.",
   "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. A key that Bazaar issued expires within a second of a 200, sometimes at once, unless an order in a batch got a 503 or 504.",
+    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, which expires at most a second after a reply with status 200. The issued key of a batch stays valid if one of its orders got a 503 or 504.",
   "Idempotent-Replayed":
-    "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
+    "It is `true` if the reply is the stored answer to an earlier attempt at this request. Either your client or the front-end has repeated the request.",
   Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
-  "X-Request-Id": "The request's own id, also in an error. With `--access-log`, a new one if it had none.",
+  "X-Request-Id":
+    "The id that you sent in this header, which error replies repeat too. If you sent none and the market runs with `--access-log`, Bazaar generates an id.",
 } as const;
 
 function replyHeaderNames({
@@ -162,19 +163,25 @@ function describeParameters({ path, parameter, query = {}, changes, body }: Rout
 
 const anonymousAccessTexts = {
   shop: " Unless the market's access is `private`, no key is needed.",
-  open: " A market with `open` access needs no key.",
-  tokenless: " A market with `open` access needs no key, unless it has `BAZAAR_TOKEN`.",
+  open: " If the market's access is `open`, callers need no key.",
+  tokenless:
+    " Callers need no key if the market's access is `open` and its operator has not set `BAZAAR_TOKEN`.",
   never: "",
 } as const;
 
 function describeAccessRule({ keys, buyers, strangers }: AccessRule): string {
-  if (strangers === "private") return "Everybody may call it, without a key.";
+  if (strangers === "private") return "Anybody may send this request, even without a key.";
   const scopes =
     keys === "any"
-      ? "Any key"
-      : `A key with the scope ${[...keys, "admin"].map((scope) => `\`${scope}\``).join(" or ")}`;
-  const buyer = buyers ? ` So may a buyer's token${keys === "any" ? "" : ", for that buyer only"}.` : "";
-  return `${scopes} may call it.${buyer}${anonymousAccessTexts[strangers]}`;
+      ? "any API key"
+      : `an API key with the scope ${[...keys, "admin"]
+          .map((scope) => `\`${scope}\``)
+          .join(", ")
+          .replace(/, (?=\S+$)/, " or ")}`;
+  const buyer = buyers
+    ? ` A buyer's token is accepted too${keys === "any" ? "" : ", but only for that buyer's own data"}.`
+    : "";
+  return `You can send this request with ${scopes}.${buyer}${anonymousAccessTexts[strangers]}`;
 }
 
 function describeOperation(route: Route<never>, path: string, errors: Fields): Fields {
@@ -216,10 +223,10 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "Add this to the location's `onHand` too. It counts held or sold units that lie at another location than the one where they were reserved.",
+          "The change in held or sold units that lie at a different location from the one where they were reserved. If you compute a location's `onHand` from its movements, add this number too.",
           integer,
         ),
-        location: describe("The location's name. Absent: `default`.", string),
+        location: describe("The location's name. If the field is absent, the location is `default`.", string),
         aside: describe("The change of the units at a location that does not sell.", integer),
       },
     ),
@@ -229,7 +236,12 @@ export const stockMovementsReply = array(
 export const actorReply = namedSchema(
   "Actor",
   reply(
-    { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a subcommand.", string) },
+    {
+      key: describe(
+        "The name of the API key that made the change. It is `BAZAAR_TOKEN` if the market's token was used, and `local` for a `bazaar` command.",
+        string,
+      ),
+    },
     { keyId: integer, buyer: string },
   ),
 );

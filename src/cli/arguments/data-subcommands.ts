@@ -19,7 +19,7 @@ export const dataSubcommands = {
       data,
       json,
     },
-    notes: ["The replica may be down."],
+    notes: ["You can show a replica's log even while that replica is down."],
   }),
   export: subcommand({
     summary:
@@ -40,7 +40,7 @@ export const dataSubcommands = {
       through: integer(
         "POSITION",
         [0, integerMax],
-        "for NAME: state of the orders at this position, which is the same on every replica (default: the newest)",
+        "when exporting the replica NAME: print the state of its orders at this position, which is the same on every replica (default: the newest)",
       ),
       bom: toggle(
         "start with a byte order mark, so that spreadsheets recognise UTF-8 (otherwise some show Käse as KÃ¤se)",
@@ -50,7 +50,9 @@ export const dataSubcommands = {
       ),
       data,
     },
-    notes: ["A replica may be down if it is named. For the whole market, a majority must run."],
+    notes: [
+      "You can export the orders of a named replica even while it is down. The other exports need a majority of the order replicas to be running.",
+    ],
   }),
   backup: subcommand({
     summary: "copy a running market into one file, without stopping orders",
@@ -72,27 +74,30 @@ export const dataSubcommands = {
     summary: "show what disk, log and archive hold, and choose how the market continues",
     settings: "all",
     flags: {
-      choose: text("ID", "carry out this choice; without it, nothing is changed"),
+      choose: text(
+        "ID",
+        "carry out one of the choices that `recover` lists; without this flag, nothing is changed",
+      ),
       until: text(
         "TIME",
         "offer to restore the archive to this moment, such as 2027-03-01T09:00 in local time, and show what that drops",
       ),
       undo: texts(
         "WHAT",
-        "what is not carried over: the id of a history that was a test or, with --until, later changes as for `restore`; may be repeated",
+        "changes not to copy into the recovered market: give the id of an archived history that was only a test or, with --until, a value of `restore --undo`; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",
         [0, 3_600],
-        "restore a history only once it has been unchanged for this long; less may miss a running market",
+        "restore a history only once it has been unchanged for this long; with a shorter time than the default, a market that still writes to it may go unnoticed",
         archiveWriteIntervalSecondsMax,
       ),
       data,
       json,
     },
     notes: [
-      "It also takes the flags of `up`: give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
-      "It replays each history to count its orders, and needs room for one more database in the data directory.",
+      "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
+      "`recover` replays each version of the market's history that it finds, to count its orders. For that, it needs room for one more database in the data directory.",
     ],
   }),
   restore: subcommand({
@@ -100,14 +105,16 @@ export const dataSubcommands = {
     summary: "check a backup or an archive, and create a new market from it in an empty data directory",
     operands: ["FILE|ARCHIVE"],
     flags: {
-      check: toggle("only check it and show what it contains; exit code 3 if it is damaged"),
+      check: toggle(
+        "only check the backup or archive, and show what it contains; exit code 3 if it is damaged",
+      ),
       until: text(
         "TIME",
         "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest state",
       ),
       undo: texts(
         "WHAT",
-        "later changes that are not carried over: cancellations, returns, refunds, payments, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
+        "which changes from after the restored moment are not copied into the new market: cancellations, returns, refunds, payments, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
       ),
       staging: toggle(
         "make a copy that cannot harm the original: it has no webhooks, keeps its log itself whatever --log says, and refuses --archive",
@@ -121,7 +128,7 @@ export const dataSubcommands = {
       ),
       log: engineOrEmbeddedFlag("external engine that will keep the log, as for `up --log` (default: none)"),
       replaces: engineFlag(
-        "the engine's address of the stopped market that this one replaces; its log is sealed",
+        "the --log address of the stopped market that the new one replaces; the old log is sealed against further use",
       ),
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,
@@ -139,14 +146,14 @@ export const dataSubcommands = {
       "quiet-for": integer(
         "SECONDS",
         [0, integerMax],
-        "for `remove`: refuse a timeline that was written within this time; less may miss a running market",
+        "for `remove`: refuse a timeline that was written within this time; with a shorter time than the default, a market that still writes to it may go unnoticed",
         4 * archiveWriteIntervalSecondsMax,
       ),
       data,
     },
     notes: [
       "All actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
-      "`remove` deletes an abandoned timeline for good. It needs a running market and, for S3, the credentials. If it is interrupted, run it again.",
+      "`remove` deletes an abandoned timeline (one branch of the market's archived history) for good. It needs a running market and, for S3, the credentials. If it is interrupted, run it again.",
     ],
   }),
   // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the older

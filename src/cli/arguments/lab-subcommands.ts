@@ -19,13 +19,15 @@ export const labSubcommands = {
       log: choice(["embedded", "course"], "course: the same as --protocol all (default: embedded)"),
     },
     notes: [
-      "It starts temporary markets of its own. A scene that an earlier system has shown takes one line, unless it fails.",
+      "`demo` starts temporary markets of its own. If a scenario was already shown for another system, `demo` prints only one line for it, unless it fails.",
     ],
   }),
   playground: subcommand({
     summary: "write a page that runs a simulated market in a browser, and print its address",
     flags: { out: text("FILE", "file for the page", "bazaar-playground.html") },
-    notes: ["It replaces an earlier playground, but no other file. See docs/playground.md."],
+    notes: [
+      "If the output file exists, it is overwritten only if it is an earlier playground page. See docs/playground.md.",
+    ],
   }),
   lesson: subcommand({
     summary: "check whether you have completed a lesson of docs/course; exit code 3 if not",
@@ -55,7 +57,10 @@ export const labSubcommands = {
       order: integer("N", [0, integerMax], "with --mode query, query this order number and place no orders"),
       verbose: toggle("print each request with its reply and time, and each order's comparison"),
       "restock-every": number("S", [0.01, 1e6], "with pygmy, add 2 copies of a random book every S seconds"),
-      "restock-url": text("URL", "send those restocks to this catalog (default: the front-end)"),
+      "restock-url": text(
+        "URL",
+        "send the requests of --restock-every to this catalog (default: the front-end)",
+      ),
       dialect: text(
         `${dialectNames.join("|")}|FILE`,
         "use the API of a published system, or of your own server (docs/course/your-own-server.md)",
@@ -69,9 +74,9 @@ export const labSubcommands = {
     },
     notes: [
       "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
-      "If the market in --data was started with --protocol, that system's API is the default, if it can do what the flags ask. See docs/published-systems.md.",
-      "--record leaves out items that use others. --alone allows for restocks with --data, `--dialect toystore` or a mapping's `restock`; with --url alone, the market's rule for them is not known.",
-      "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
+      "If the market in --data was started with --protocol, `shop` uses that published system's API by default, provided that the API supports your other flags. See docs/published-systems.md.",
+      "--record leaves out bundles. If the market restocks items automatically, --alone must know by which rule. It learns the rule from --data, from `--dialect toystore`, or from `restock` in the file that you give to --dialect, but not from --url.",
+      "If the market's access is `shop` or `private`, this command authenticates with the token that the market keeps on this machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({
@@ -86,7 +91,12 @@ export const labSubcommands = {
       product: texts("NAME", "sell the variants of this product; may be repeated"),
       units: integer("N", [1, 1_000_000], "stock of each item in the copy (default: as in the market)"),
       buyers: integer("N", [1, 500_000], "number of buyers", 2_000),
-      greedy: number("P", [0, 1], "share of buyers who ask early and often, and try to cheat", 0.01),
+      greedy: number(
+        "P",
+        [0, 1],
+        "share of buyers who poll the queue early and often, and try to cheat",
+        0.01,
+      ),
       leave: number("P", [0, 1], "share of buyers who leave, before or at their admission", 0.333),
       "pay-late": number("P", [0, 1], "share of buyers who pay after their hold has expired", 0.05),
       "pay-twice": number("P", [0, 1], "share of buyers who pay twice", 0.05),
@@ -100,7 +110,7 @@ export const labSubcommands = {
       cancel: number(
         "P",
         [0, 1],
-        "share of orders that are cancelled in the end, for the waiting list",
+        "share of orders that are cancelled at the end, so that their units go to the waiting list",
         0.02,
       ),
       "admission-seconds": integer(
@@ -192,7 +202,7 @@ export const labSubcommands = {
     notes: [
       `Faults: ${faultNames.join(", ")}.`,
       "The same seed gives the same sequence of faults. Their exact timing and targets vary, because the processes are real.",
-      "Some faults need root or tools: strace, libfaketime, mount. Faults that are not possible here are listed and skipped.",
+      "Some faults need root or tools: strace, libfaketime, mount. Faults that are not possible on your machine are listed and skipped.",
     ],
   }),
   evaluate: subcommand({
@@ -200,7 +210,7 @@ export const labSubcommands = {
     flags: {
       url: texts(
         "URL",
-        "place real orders in this market, and measure only latency; twice: cache on and off",
+        "place real orders in this market, and measure only latency; give two URLs to compare a market with its cache on and one with it off",
       ),
       protocol: choice(dialectNames, "run this system's experiments on its own protocol and on Bazaar"),
       out: text("DIR", "directory for the page, index.html; its other files stay", "report"),
@@ -208,9 +218,9 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "Without --url it starts markets of its own. It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page also shows the published figures.",
-      "With --url it sends BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
-      "Exit code 3: a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, only Bazaar's results decide the exit code.",
+      "Without --url, `evaluate` starts markets of its own. It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page also shows the published figures.",
+      "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
+      "The exit code is 3 if a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, only Bazaar's results decide the exit code.",
     ],
   }),
 } as const;

@@ -17,11 +17,14 @@ export const marketSubcommands = {
     operands: ["DIR"],
     flags: {
       name: text("NAME", "the shop's name (default: that of DIR)"),
-      currency: text("CODE", "its currency, such as EUR; it cannot be changed later"),
-      shipping: choice(["yes", "no"], "whether its goods are shipped or picked up (default: yes)"),
+      currency: text("CODE", "the shop's currency, such as EUR; it cannot be changed later"),
+      shipping: choice(
+        ["yes", "no"],
+        "yes if sold goods stay on the shelf until they are shipped or picked up (default: yes)",
+      ),
     },
     notes: [
-      "In a terminal it asks for what the flags leave out. It writes DIR/bazaar.json and DIR/market.json, overwrites nothing, and prints the command that starts the shop.",
+      "In a terminal, `init` asks you for each setting that you did not give as a flag. It writes DIR/bazaar.json and DIR/market.json, overwrites nothing, and prints the command that starts the shop.",
     ],
   }),
   up: subcommand({
@@ -118,7 +121,7 @@ export const marketSubcommands = {
         "print the address of the back office, where staff work; if the market has never had a key, also create and print an admin key, except with --print json or a --log-level above info",
       ),
       control: toggle("let the console place orders and change items"),
-      lab: toggle("let the console break the market, and run shoppers"),
+      lab: toggle("let the console inject faults, such as killing a process, and run simulated shoppers"),
       print: choice(
         ["text", "json"],
         "json: print the logs of all processes, one object on each line, and open no console",
@@ -142,11 +145,11 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market or no usable database, restore it from --archive; with --join, as the same market and with every order; only --create-on creates a market",
+        "if the data directory has no market or no usable database, restore it from --archive; with --join, the restore keeps the market's identity and every order; with this flag, only --create-on creates a new market",
       ),
       "ignore-archived": texts(
         "ID",
-        "start without the sales of this archived market, or with ID@INDEX without those up to that log entry; may be repeated",
+        "start although the archived market ID has sales that this market lacks; ID@INDEX gives up only its sales up to the log entry INDEX; may be repeated",
       ),
       data,
     },
@@ -164,7 +167,7 @@ export const marketSubcommands = {
     summary: "check the market before a sale, and say what to do about each finding",
     flags: { data, json },
     notes: [
-      "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
+      "`doctor` changes nothing. Its exit code is 3 if a finding is more serious than a notice, and 1 if a check could not be made.",
     ],
   }),
   config: subcommand({
@@ -172,8 +175,8 @@ export const marketSubcommands = {
     settings: "all",
     flags: { next: toggle("show and check what `up` would use now, even if the market runs"), data, json },
     notes: [
-      "If the market runs, these are the settings that it was started with. Secrets and passwords are hidden.",
-      "It also takes the flags of `up`, which imply --next. Exit code 2: `up` would refuse the settings.",
+      "If the market is running, `config` shows the settings that the market was started with. Secrets and passwords are hidden.",
+      "`config` also takes the flags of `up`, and then acts as with --next. Its exit code is 2 if `up` would refuse the settings.",
     ],
   }),
   watch: subcommand({
@@ -185,13 +188,15 @@ export const marketSubcommands = {
       data,
       json: toggle("print each event as one line of JSON"),
     },
-    notes: ["Try `kill leader`, `pause`, `cut` or `slow` in another terminal, with `shop` for some load."],
+    notes: [
+      "To cause some events, run `kill leader`, `pause`, `cut` or `slow` in another terminal. `bazaar shop` adds simulated buyers.",
+    ],
   }),
   console: subcommand({
     summary: "serve a page that shows the market: what is wrong, what happens, orders and stock",
     flags: {
       control: toggle("let the page place orders and change items"),
-      lab: toggle("let the page break the market, and run shoppers that verify every answer"),
+      lab: toggle("let the page inject faults, and run simulated shoppers that verify every answer"),
       port: integer("N", [0, portMax], "port on 127.0.0.1; 0: any free port", 0),
       data,
     },
@@ -203,18 +208,23 @@ export const marketSubcommands = {
     summary:
       "prepare this host for a stop: report not ready, transfer the leadership, and let requests finish",
     flags: {
-      grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
+      grace: integer(
+        "SECONDS",
+        [0, 3_600],
+        "wait at least this long, so that load balancers notice that the host is not ready",
+        10,
+      ),
       timeout: integer(
         "SECONDS",
         [0, 3_600],
-        "after that, wait at most this long for requests and the new leader",
+        "after --grace, wait at most this long for requests to finish and for a new leader",
         10,
       ),
       undo: toggle("stop draining, as a restart does"),
       data,
     },
     notes: [
-      "Requests that still arrive are served. After a timeout the exit code is 1, and the host keeps draining.",
+      "A draining host still serves the requests that reach it. If --timeout runs out, the exit code is 1, and the host keeps draining.",
     ],
   }),
   down: subcommand({

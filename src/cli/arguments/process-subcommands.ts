@@ -39,7 +39,7 @@ export const processSubcommands = {
     operands: ["A", "B"],
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
-      "Connections stay open, and blocked data arrives after `heal`. In a published protocol, a request that times out meanwhile is lost. Connections of clients are not affected.",
+      "Connections stay open, and blocked data arrives after `heal`. In a market that runs with --protocol, a request that times out during the cut is lost. Connections of clients are not affected.",
       "A and B are names of processes, or leader, followers (the other order replicas), frontends, catalogs or all: `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),
@@ -66,14 +66,14 @@ export const processSubcommands = {
   }),
   member: subcommand({
     summary:
-      "add or remove an order replica without stopping orders; to replace a lost one, remove it, then add",
+      "add or remove an order replica without stopping orders; to replace a lost one, remove it, then add one",
     operands: ["add|remove", "[NAME]"],
     flags: { data },
     notes: [
       "A new replica first copies the data, and votes once it has caught up. If the leader is to be removed, it transfers leadership first.",
-      "A change after which no majority of the replicas would respond is refused, because it could not be undone.",
-      "With the embedded log and no leader, the command returns after a minute. The change stays pending, even across restarts.",
-      `A group has at most ${orderReplicasMax} replicas.`,
+      "Bazaar refuses to add or remove a replica if no majority of the replicas would respond afterwards, because that change could not be undone.",
+      "If a market with the embedded log has no leader, the command stops waiting after a minute. The addition or removal then stays pending, even across restarts.",
+      `A market has at most ${orderReplicasMax} replicas.`,
       "In a market on several hosts, `member remove HOST` retires a host that is gone for good.",
     ],
     request: ([change, name]) => {

@@ -29,7 +29,7 @@ export const portMax = 65_535;
 export const archiveFlags = {
   archive: text(
     "DIR|URL",
-    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; it has the market's secret, see docs/backups.md",
+    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; the backup contains the market's secret, see docs/backups.md",
   ),
   "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
 };

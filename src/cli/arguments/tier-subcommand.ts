@@ -12,7 +12,7 @@ export const tier = subcommand({
     data: text("DIR", "data directory, which the tiers of one machine may share (default: data-SYSTEM)"),
     market: text(
       "NAME|FILE",
-      "the same for all tiers (default: as in the data directory, or the system's own)",
+      "what the market sells, as for `up`; give all tiers the same value (default: as in the data directory, or the system's own)",
     ),
     cache: integer(
       "N|off",

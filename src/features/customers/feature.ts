@@ -88,7 +88,7 @@ export const customers = {
   },
   gauges: {
     bazaar_purchase_counts: {
-      help: "Pairs of a customer and an item or product with maxPerCustomer.",
+      help: "Number of counts that are kept to enforce maxPerCustomer: one for each customer of each limited item or product.",
       of: purchaseRowCount,
     },
   },

@@ -297,7 +297,7 @@ export const holds = {
   tick: { changes: [holdEnded], affects: affectsExpiredHolds, run: expireHolds },
   gauges: {
     bazaar_active_holds: {
-      help: "Number of holds that reserve units. Their limit counts parts, of which a hold may have many.",
+      help: "Number of holds that reserve units. The market's limit on active holds does not apply to this number, but to the holds' parts (docs/stock.md#limits).",
       of: (market) => tableIndexOf(market, holdsTable).active.byId.size,
     },
   },

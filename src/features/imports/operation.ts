@@ -25,7 +25,7 @@ export const importSettings = {
     flag: "import-surplus",
     ...choice(
       ["warn", "ask"],
-      "what an import does if a count leaves more units than it counted (default: warn)",
+      "what an import does if a stock count would leave more units in stock than the file says (default: warn)",
     ),
   },
 } satisfies Settings;
@@ -38,7 +38,10 @@ export const fileFlags = {
     "NAME=HEADING",
     'which column of the file is the name, sku, quantity and so on, such as sku="Our code"; NAME= for none; may be repeated',
   ),
-  location: text("NAME", "the stock location for rows that name none; default: default"),
+  location: text(
+    "NAME",
+    "the stock location for rows that name none; by default the location called `default`",
+  ),
   "new-location": texts("NAME", "confirm that this location is not a renamed one; may be repeated"),
   "same-location": texts("NAME=EXISTING", "the file's name for an existing location; may be repeated"),
   sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
@@ -51,7 +54,7 @@ export const fileFlags = {
 const answer = texts("ID=VALUE", "answer a question about the file with one of its choices; may be repeated");
 const fileNote = "The market must be running. FILE is text or an .xlsx workbook, or - for standard input.";
 const stockNote =
-  "Only stock changes. If the file can be read in several ways, nothing changes until you answer. docs/deliveries-and-counts.md has examples.";
+  "This command changes only the stock. If the file can be read in several ways, the command asks which is right, and changes nothing until you answer. docs/deliveries-and-counts.md has examples.";
 
 export const importSubcommands = {
   import: {
@@ -61,12 +64,14 @@ export const importSubcommands = {
       ...fileFlags,
       similar: choice(
         similarRowModes,
-        "for rows that look like items with corrected titles: add them with a warning, ask first, or say what they are; default: the market's --import-similar",
+        "for rows that look like items with corrected titles: add them with a warning, ask first, or treat them as the same or as new items; default: the market's --import-similar",
       ),
-      "set-stock": toggle("also replace the stock of existing items; it only warns where `count` asks"),
+      "set-stock": toggle(
+        "also replace the stock of existing items; unlike `count`, this only warns about an ambiguous file",
+      ),
       delivery: text(
         "NAME",
-        "add the quantities to the stock, once for this name; it only warns where `receive` asks",
+        "add the quantities to the stock, only once for each NAME; unlike `receive`, this only warns about an ambiguous file",
       ),
     },
     notes: [
@@ -78,7 +83,10 @@ export const importSubcommands = {
     summary: "add the units of a delivery note to the stock",
     operands: ["FILE"],
     flags: {
-      delivery: text("NAME", "required: the supplier and the note's number; each name is added only once"),
+      delivery: text(
+        "NAME",
+        "required: a name for the delivery, such as the supplier and the note's number; a second import under that name adds nothing",
+      ),
       answer,
       ...fileFlags,
     },

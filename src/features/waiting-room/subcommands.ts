@@ -31,7 +31,7 @@ export const saleSubcommands = {
       ),
       pacing: choice(
         admissionPacingModes,
-        "for `create` and `pace`: admit as many buyers as the scarcest item can serve, or all items together",
+        "for `create` and `pace`: admit as many buyers as the scarcest item can serve (scarcest), or as all items together can serve (total)",
       ),
       data,
       json,

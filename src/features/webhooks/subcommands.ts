@@ -17,12 +17,12 @@ export const webhookSubcommands = {
       concurrency: integer(
         "N",
         [1, concurrencyMax],
-        "for `add`: requests in flight; a refused change then delays only its own hold or order (default: one by one, in strict order)",
+        "for `add`: how many deliveries may run at once; a failed delivery then delays only the changes of the same hold or order (default: one by one, in strict order)",
       ),
       overlap: integer(
         "SECONDS",
         [0, secretOverlapSeconds.max],
-        "for `rotate`: for how long the previous secret also signs (default: a day)",
+        "for `rotate`: for how long deliveries are also signed with the previous secret (default: a day)",
       ),
       data,
       json,

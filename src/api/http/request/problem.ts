@@ -27,7 +27,7 @@ export const commonErrorKinds = {
   "position-lost": {
     status: 410,
     meaning:
-      "The position or order number is from after the backup that the market was restored from. For `/changes`, `next` is the position to continue after.",
+      "The market was restored from a backup, and the requested position or order number belongs to the changes that were lost. To go on reading `/changes`, send the error's `next` as `after`.",
   },
   "too-large": { status: 413, meaning: "The body is larger than the call allows." },
   "unsupported-media-type": { status: 415, meaning: "The body is not `application/json`." },

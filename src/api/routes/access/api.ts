@@ -41,7 +41,7 @@ const keyFields = {
   name: string,
   scopes: array(stringEnum(...scopes)),
   status: describe(
-    "`suspended`: restored from a backup, and not accepted until it is resumed.",
+    "Only an `active` key is accepted. A key is `suspended` after the market was restored from a backup, until you resume the key.",
     stringEnum("active", "revoked", "suspended"),
   ),
   addedAt: timestamp,
@@ -49,7 +49,7 @@ const keyFields = {
 const keyReply = namedSchema("Key", reply(keyFields));
 
 const accessLimitField = (description: string) =>
-  describe(`${description} 0: no limit.`, integerIn(0, accessLimitMax));
+  describe(`${description} The value 0 means no limit.`, integerIn(0, accessLimitMax));
 
 const accessFields = {
   kind: oneOfWords(...accessKinds),
@@ -61,7 +61,7 @@ const accessFields = {
   secondsPerItem: accessLimitField("How long a buyer can keep an item through repeated holds."),
 };
 const hideSalesFigures = describe(
-  "`true`: strangers and buyers are not told how much was sold (docs/access.md).",
+  "If true, strangers and buyers are not told how much was sold (docs/access.md).",
   flag,
 );
 const accessReply = namedSchema("Access", reply(accessFields, { hideSalesFigures }));
@@ -153,7 +153,7 @@ export const api = featureApi({
     }),
     route("POST /keys", {
       summary:
-        "Add a key. Only this reply contains its secret, which is sent as `Authorization: Bearer`, or signs buyers' tokens.",
+        "Add a key. Only this reply contains its secret, which your server sends as `Authorization: Bearer SECRET`, or uses to sign buyers' tokens.",
       ...adminRouteOptions,
       body: newKeySchema,
       reply: data(reply({ ...keyFields, secret: string })),
@@ -209,7 +209,8 @@ export const api = featureApi({
     },
     "buyer-limit": {
       status: 429,
-      meaning: "The buyer holds as many units, or has held the item for as long, as is allowed.",
+      meaning:
+        "The buyer has reached the market's limit on how many units one buyer may hold, or on how long one buyer may hold an item.",
       facts: { limit: stringEnum("units", "seconds", "items"), allowed: integer, available: integer },
       message: ({ limit, allowed, available, ticks }) =>
         ({
@@ -238,7 +239,7 @@ export const api = featureApi({
     bazaar_access_refusals_total: {
       type: "counter",
       labels: ["reason"],
-      help: "Requests with wrong credentials, beyond a limit, or of callers whose keys could not be checked (`unknown`).",
+      help: "Requests that were refused because their credentials were wrong, they exceeded a limit, or their key could not be checked (the reason `unknown`).",
     },
   },
 });

@@ -42,7 +42,7 @@ const orderHistoryRoute = route("GET /orders/:number/history", {
 
 const changeBeforeRestoreSchema = reply(
   {
-    position: describe("The position at which an earlier market made the change.", integer),
+    position: describe("The position that the change had in the market before the restore.", integer),
     kind: string,
     number: describe("The order's number.", integer),
   },
@@ -67,7 +67,7 @@ export const api = featureApi({
   changes: {
     "change-carried": {
       original: describe(
-        "A change of an order that a restore has carried over. Do not pay or ship it again.",
+        "A change of an order, such as a refund or a parcel, that was made before a restore and copied into the restored market. Do not pay that refund or ship that parcel again.",
         changeBeforeRestoreSchema,
       ),
     },

@@ -51,15 +51,15 @@ export const changeFilters = {
     queryInteger(0, Number.MAX_SAFE_INTEGER - 1),
   ),
   limit: parameter(
-    `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; a single command may bring more.`,
+    `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; it can have more, because the changes of one command stay on one page.`,
     queryInteger(1, requestLimits.pageMax),
   ),
   name: parameter(
-    "Only changes of this item's stock; `stock` still has an order's other lines. 404 if no item has the name now.",
+    "Only changes of this item's stock. If such a change also moved other items, its `stock` lists them too. The reply is 404 if no item has this name now.",
     text,
   ),
   prices: parameter(
-    "With `name`: `include` adds the changes of the item's price, and `only` lists nothing else.",
+    "With `name`: `include` adds the changes of the item's price, and `only` lists just those price changes.",
     oneOfWords("include", "only"),
   ),
   wait: parameter(

@@ -91,7 +91,7 @@ export const api = featureApi({
           {
             next: string,
             unshipped: describe(
-              "The numbers of those orders that are paid and still have units to ship.",
+              "The numbers of the erased orders that are paid and still have units to ship.",
               array(integer),
             ),
           },
@@ -116,7 +116,7 @@ export const api = featureApi({
     "customer-erased": {
       orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
       changes: describe(
-        "The positions of the changes of holds that no longer name their customer.",
+        "The positions of earlier changes of holds, from which the customer's name was erased.",
         array(integer),
       ),
     },

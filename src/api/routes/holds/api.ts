@@ -120,12 +120,12 @@ function listHolds({ context, http, query }: Call<undefined, ValuesOf<typeof hol
 
 const holdCounter: WriteCounterDefinition = {
   name: "bazaar_holds_total",
-  help: "Answered requests to make, change, extend or release holds, by outcome. A confirmation counts as an order.",
+  help: "Answered requests to make, change, extend or release holds, by outcome. Confirmations of holds are counted in `bazaar_orders_total` instead.",
 };
 
 const routes: readonly Route<HoldLimits>[] = [
   route("POST /holds", {
-    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in an order. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. A key may ask for up to a day, unless \`--longest-hold\` sets another limit. A buyer's token may ask for up to ${buyerHoldSecondsMax} seconds, extensions included. That limit also applies without a key in an \`open\` market that has \`BAZAAR_TOKEN\`.`,
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in an order. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. A key may ask for up to a day, unless \`--longest-hold\` sets another limit. A buyer's token may ask for up to ${buyerHoldSecondsMax} seconds, extensions included. The buyers' limit also applies to callers without a key in an \`open\` market that has \`BAZAAR_TOKEN\`.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHoldBody,
@@ -183,7 +183,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("PATCH /holds/:id", {
     summary:
-      "Change a hold's duration, its `lines` or its `metadata`. With `expiresIn`, the hold lasts at least that many seconds from now; it is never shortened. New `lines` replace the old ones, and units that stay keep their price. A refusal leaves the hold as it was.",
+      "Change a hold's duration, its `lines` or its `metadata`. With `expiresIn`, the hold lasts at least that many seconds from now; it is never shortened. New `lines` replace the old ones, and units that stay in the hold keep their price. A refusal leaves the hold as it was.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     parameter: holdIdPathParameter,
     body: holdChangeBody,
@@ -289,7 +289,7 @@ export const api = featureApi({
     },
     "hold-confirmed": {
       ...endedHoldRefusal,
-      meaning: "The hold has already become this `order`.",
+      meaning: "The hold has already been confirmed. `order` is the number of the order that it became.",
       facts: { order: integer },
       message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
     },
@@ -302,7 +302,8 @@ export const api = featureApi({
     },
     "hold-too-long": {
       status: 409,
-      meaning: "The units cannot be held for so long. `secondsLeft` says for how long they can.",
+      meaning:
+        "The requested duration is longer than the hold may last. `secondsLeft` says for how many seconds the units can be held.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message({ ticks }, { hasToken }) {
@@ -323,7 +324,7 @@ export const api = featureApi({
     },
     "hold-too-large": {
       status: 409,
-      meaning: "A hold cannot have so many units.",
+      meaning: "The request has more units than this market allows in one hold.",
       facts: quantityErrorFields,
       message: ({ requested, available }) =>
         `A hold can have ${available} units at most in this market, not ${requested}.`,

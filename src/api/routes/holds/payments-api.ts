@@ -30,7 +30,7 @@ export const api = featureApi({
     "shipped-before-restore": {
       status: 409,
       meaning:
-        "Goods were shipped for this hold or idempotency key, and a restore has dropped their `order`. Do not refund or order again.",
+        "This hold or idempotency key already led to an order whose goods were shipped, but a restore from a backup has dropped that order. Do not refund the payment, and do not place the order again.",
       isFinal: true,
       facts: { order: integer },
       message: ({ order }) =>
@@ -38,12 +38,13 @@ export const api = featureApi({
     },
     "too-many-payments": {
       status: 409,
-      meaning: `The hold has refused ${refusedPaymentsMax} payments, and cannot record another refund.`,
+      meaning: `The hold has refused ${refusedPaymentsMax} payments, and Bazaar cannot record that a further one must be refunded. Find out where the payments come from before you refund this one.`,
       message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} refused payments. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {
       status: 503,
-      meaning: "The hold has just moved to the disk. Repeat the request.",
+      meaning:
+        "Bazaar moved the hold from memory to disk while the request was under way, and the request had no effect. Repeat the request.",
       message:
         "The market moved this hold from memory to disk while the request was under way. Nothing happened; send it again.",
     },

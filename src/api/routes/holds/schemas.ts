@@ -134,7 +134,7 @@ export const confirmationBody = namedSchema(
     metadata: optionalOrNull(metadataField),
     ifExpired: optional(
       describe(
-        "With `retake`, an expired or released hold still becomes an order if its units can be bought. Otherwise the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.",
+        "With `retake`, an expired or released hold still becomes an order if its units can be bought. If they cannot be bought, the error is `refund-due`, and you must refund the payment. If the hold was already confirmed, you get its order.",
         oneOfWords("retake"),
       ),
     ),
@@ -210,13 +210,16 @@ export const holdReply = namedSchema(
       ...purchaseOptionalFields,
       metadata: metadataReply,
       endedAt: timestamp,
-      offer: describe("The hold is an offer to a customer on a waiting list.", boolean),
+      offer: describe(
+        "True if Bazaar made the hold to offer units to a customer on a waiting list.",
+        boolean,
+      ),
       settled: describe(
         "True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference.",
         boolean,
       ),
       refundDue: describe(
-        "The payment arrived after the hold ended, and its units could not be retaken.",
+        "True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought.",
         boolean,
       ),
       order: describe("The number of the order that a confirmed hold became.", integer),

@@ -29,17 +29,17 @@ const importSummarySchema = namedSchema(
       changed: integer,
       unchanged: integer,
       keptStocks: describe(
-        "Rows whose quantity was ignored. `job=count` reads them as a count, and `job=receive` adds them.",
+        "The number of rows whose quantity was ignored, so that the item kept its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it.",
         integer,
       ),
       problemCount: integer,
       skipped: describe(
-        "Rows that are not items, such as those with only a picture. Warnings say why.",
+        "The number of rows that were skipped because they describe no item, such as rows with only a picture. `warnings` gives the reasons.",
         integer,
       ),
       addedLocations: array(reply({ name: string, sells: boolean })),
       problems: describe(
-        "The problems that a dry run found. Otherwise a file with problems is refused.",
+        "The problems that a dry run found. Without `dryRun`, a file with problems gets an error instead of this reply.",
         array(fileProblemSchema),
       ),
       changes: array(
@@ -52,7 +52,7 @@ const importSummarySchema = namedSchema(
       ),
       warningCount: integer,
       warnings: describe(
-        `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most ${importLimits.listed}.`,
+        `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. The list has at most ${importLimits.listed} warnings.`,
         array(fileWarningSchema),
       ),
       format: describe(
@@ -68,7 +68,7 @@ const importSummarySchema = namedSchema(
         "Set if the file was imported as a delivery.",
         reply(
           {
-            name: describe("The name as it was first given.", string),
+            name: describe("The delivery's name, spelled as in its first import.", string),
             units: describe("The units that the delivery adds, or has added earlier.", integer),
             skippedUnits: describe(
               "The units in the file that were not added. To add them, import them as a delivery with another name.",
@@ -77,7 +77,7 @@ const importSummarySchema = namedSchema(
           },
           {
             alreadyAddedAt: describe(
-              "Set if this request added nothing, because an earlier one did.",
+              "When an earlier request added this delivery. If the field is present, this request added nothing.",
               string,
             ),
           },
@@ -85,11 +85,11 @@ const importSummarySchema = namedSchema(
       ),
       unknownCount: describe("How many rows `skipUnknown` has skipped.", integer),
       unknownItems: describe(
-        `The first ${importLimits.listedUnknown} of them.`,
+        `The first ${importLimits.listedUnknown} of the rows that \`skipUnknown\` has skipped.`,
         array(reply({ line: integer }, { name: string, sku: string })),
       ),
       doubtfulLocations: describe(
-        "Locations in the file that may be existing ones under another name. Answer for each with `newLocation` or `sameLocation`.",
+        "Locations in the file that may be existing ones under another name. Say what each one is, by importing again with the parameter `newLocation` or `sameLocation`.",
         array(string),
       ),
     },

@@ -69,28 +69,34 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 
 export const importOptions = {
   job: parameter(
-    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. The last two change only stock. With a job, an ambiguous file is refused, and each problem lists `choices` for `answer`. Without a job, you get only a warning.",
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. If you send `job`, a file that can be read in several ways is refused, and each problem lists `choices` for the parameter `answer`. Without `job`, such a file only causes a warning.",
     oneOfWords(...importJobs),
   ),
   answer: repeatedParameter(
-    "The `answer` of one of a problem's `choices`, such as `quantity=Ship Qty`. Repeat it for each question. It needs `job`.",
+    "The `answer` of one of a problem's `choices`, such as `quantity=Ship Qty`. Repeat this parameter for each question about the file. It works only together with `job`.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
       const answers = parseAnswers(values as string[]);
       return typeof answers === "string" ? invalid(answers) : answers;
     }),
   ),
-  dryRun: parameter("Only say what would happen, and list every problem.", queryBoolean),
+  dryRun: parameter(
+    "If true, nothing is imported. The reply says what would change, and lists every problem.",
+    queryBoolean,
+  ),
   setStock: parameter(
-    "The file is a count: its quantities replace the stock of existing items.",
+    "If true, the file's quantities replace the stock of existing items, as after counting the shelves.",
     queryBoolean,
   ),
   delivery: parameter(
-    "The file is a delivery with this name: its quantities are added to the stock. Repeating the name adds nothing.",
+    "The file is a delivery with this name: its quantities are added to the stock. A second import under the same name adds nothing.",
     newText,
   ),
-  skipUnknown: parameter("Add no items: skip and list the rows that match none.", queryBoolean),
+  skipUnknown: parameter(
+    "If true, rows that match no existing item are skipped and listed, instead of being added as new items.",
+    queryBoolean,
+  ),
   similar: parameter(
-    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, and `same` or `new` says what they are. Default: `warn`, unless there is a `job` or the market runs with `--import-similar ask`.",
+    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, `same` treats them as the existing items, and `new` treats them as new items. Default: `warn`, unless there is a `job` or the market runs with `--import-similar ask`.",
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
@@ -98,7 +104,7 @@ export const importOptions = {
     oneOfWords("comma", "point"),
   ),
   column: repeatedParameter(
-    "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` says that the file has none. Repeat it for each column.",
+    "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` without a heading says that the file has no such column. Repeat this parameter for each column.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
       const columns = parseUserColumnMapping(values as string[]);
       return typeof columns === "string" ? new Invalid(() => columns) : columns;
@@ -106,32 +112,35 @@ export const importOptions = {
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "Confirms that this location is new. With `job=count`, the location must exist, and this confirms that the items are stocked there for the first time.",
+    "Confirms that the named location is new, and not an existing one under another name. With `job=count`, which adds no locations, it instead confirms that the items are stocked there for the first time.",
     textList,
   ),
-  sameLocation: repeatedParameter("`NAME=EXISTING`: the file's name for an existing location.", textList),
+  sameLocation: repeatedParameter(
+    "`NAME=EXISTING` says that the location that the file calls NAME is the market's location EXISTING.",
+    textList,
+  ),
   requireLocation: parameter(
-    "Refuse a count that names no location, if its items may be stocked at another location than `default`.",
+    "If true, a stock count that names no location is refused when its items may be stocked at another location than `default`.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "Refuse a count that leaves more units than it counted, as `--import-surplus ask` does.",
+    "If true, a stock count is refused when it would leave an item with more units in stock than the file says. `--import-surplus ask` does this for every import.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
-  note: parameter("Why the stock changes. The feed shows it.", text),
+  note: parameter("Your reason for the change. The change feed shows this note.", text),
   encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
 };
 
 type ImportOptions = ValuesOf<typeof importOptions>;
 
 const choices = describe(
-  "Set if the problem is a question. Send the file again with the `answer` of one choice.",
+  "The possible answers, if Bazaar needs you to say how to read the file. Send the file again with the `answer` of one choice.",
   array(
     reply(
       {
         answer: describe("The value for the parameter `answer`.", string),
-        label: describe("The choice in words.", string),
+        label: describe("A description of the choice, to show to a person.", string),
       },
       { units: describe("How many units the rows in question add up to with this choice.", integer) },
     ),

@@ -18,7 +18,8 @@ export const sheetSchema = describe("The sheet of a workbook that was read.", st
 export const tableReadingFields = {
   encoding: string,
   columns: rawJsonSchema({
-    description: "Which heading was read as which column.",
+    description:
+      "Which of the file's headings Bazaar used for each column that it knows, such as the quantity.",
     type: "object",
     additionalProperties: string,
   }),

@@ -68,7 +68,7 @@ function lookUpItem({
 
 const itemChangeCounter = {
   name: "bazaar_item_changes_total",
-  help: "Answered additions and changes of items by outcome.",
+  help: "Answered requests to add or change items by outcome.",
 } as const;
 
 const listItemsRoute = route("GET /{items}", {
@@ -127,7 +127,7 @@ export const api = featureApi({
       counted: optional(describe("Present if the change was a count of the stock.", boolean)),
       formerPriceMinor: optional(
         describe(
-          "The price before the change. Only if the price changed, and from rules version 13 on.",
+          "The item's price before the change. It is present only if the price changed while the market had rules version 13 or later.",
           integer,
         ),
       ),

@@ -12,7 +12,7 @@ import { annotate, describe, object, optional } from "../../http/schemas/reader.
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnitsPerBuyerField = describe(
-  "If set, a new sale without `unitsPerBuyer` gets the greatest limit of its items, or else this number.",
+  "If this is set, a sale that you create without `unitsPerBuyer` lets each buyer take as many units as the highest purchase limit of its items. If the items have no limits, each buyer may take this number of units.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(
@@ -63,7 +63,7 @@ export const api = featureApi({
         commands: ["set-item-defaults"],
         counter: {
           name: "bazaar_item_defaults_total",
-          help: "Answered changes of the defaults for new items by outcome.",
+          help: "Answered requests to change the defaults for new items by outcome.",
         },
       },
       handle: (call) =>

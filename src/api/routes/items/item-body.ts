@@ -66,7 +66,7 @@ interface TextSchemas {
 }
 
 const nameDescription =
-  "The item's name, which must be unique and not only digits. Orders keep the name that they were placed under.";
+  "The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name.";
 const itemPrice = describe("The unit price in the currency's smallest unit, such as cents.", price);
 
 const labelFields = (other: Reader<string>, entry: typeof optionalOrNull) => ({
@@ -81,9 +81,17 @@ function newItemSchema({ name, other }: TextSchemas): Reader<ItemDefinition & Wi
     ...labelFields(other, optionalOrNull),
     priceMinor: itemPrice,
     quantity: optional(
-      describe("The initial stock. If omitted with `uses`, the item has no stock of its own.", stockQuantity),
+      describe(
+        "The initial stock. If you send `uses` and leave this out, the item is a bundle without a stock of its own.",
+        stockQuantity,
+      ),
     ),
-    location: optional(describe("The location of `quantity`. Default: `default`.", text)),
+    location: optional(
+      describe(
+        "The location that gets the initial stock. If you leave it out, the location named `default` is used.",
+        text,
+      ),
+    ),
     locations: optional(locationStocksField),
     product: optionalOrNull(newText),
     options: optionalOrNull(optionsField),
@@ -150,7 +158,12 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
         integerIn(0),
       ),
     ),
-    location: optional(describe("The location of `delta` or of a stocktake. By default `default`.", text)),
+    location: optional(
+      describe(
+        "The location whose stock `delta` or `onHand` changes. If you leave it out, the location named `default` is used.",
+        text,
+      ),
+    ),
     product: removableField("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(optionsField),
     uses: removableField("Each unit that is sold also takes these units of other items.", componentsField),

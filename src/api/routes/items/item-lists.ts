@@ -27,18 +27,27 @@ export const itemFilters = {
   topic: parameter("Only items of this topic.", text),
   product: parameter("Only the variants of this product.", text),
   sku: parameter("The one item that has this sku, or none. Cannot be combined with other filters.", sku),
-  q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
-  searchSkus: parameter("`q` also searches the skus.", queryBoolean),
-  searchWords: parameter("`q` finds the items that have all of its words, in any order.", queryBoolean),
+  q: parameter(
+    "Only items with this text in their name or title. The search ignores upper and lower case.",
+    text,
+  ),
+  searchSkus: parameter("If true, the search text `q` is also looked for in the items' skus.", queryBoolean),
+  searchWords: parameter(
+    "If true, the search text `q` is split into words, and an item matches if it has all of them, in any order.",
+    queryBoolean,
+  ),
   sort: parameter(
-    "By default `id`. `stock`: the lowest first; `sales`: the most traded first.",
+    "How the items are sorted; by default by `id`. `stock` puts the lowest stock first, and `sales` puts the most traded items first.",
     oneOfWords("id", "name", "stock", "sales"),
   ),
   maxQuantity: parameter(
     "Only items of which at most this many units can be bought.",
     queryInteger(0, requestLimits.stockMax),
   ),
-  retired: parameter("`true`: list the retired items instead of the others.", oneOfWords("true", "false")),
+  retired: parameter(
+    "If true, the list has only the retired items, which are otherwise left out.",
+    oneOfWords("true", "false"),
+  ),
   limit,
   after: parameter(
     "Where the page begins. The URL in the reply's `Link` header sets it for the next page.",

@@ -24,7 +24,10 @@ const transferReply = namedSchema(
 );
 
 const isSellableField = optional(
-  describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
+  describe(
+    "If false, the units at this location cannot be bought. Use this for damaged or incoming goods.",
+    flag,
+  ),
 );
 
 const transferLine = objectWithItemReference("a line", { quantity: integerIn(1, requestLimits.stockMax) });
@@ -47,7 +50,7 @@ const transferBody = annotate(
 
 const locationChangeCounter = {
   name: "bazaar_location_changes_total",
-  help: "Answered additions of locations and transfers by outcome.",
+  help: "Answered requests to add a location, or to move units between locations by outcome.",
 } as const;
 
 const locationErrorFields = { facts: { location: string } } as const;
@@ -56,7 +59,7 @@ export const api = featureApi({
   routes: [
     route("GET /locations", {
       summary:
-        "List the locations, oldest first. An order without `from` looks for its units in this sequence.",
+        "List the locations, oldest first. Unless an order names its locations in `from`, Bazaar looks for its units at the locations in this sequence.",
       allow: allowVisitors,
       since: stockSince,
       query: {},

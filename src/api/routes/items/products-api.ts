@@ -95,7 +95,7 @@ export const api = featureApi({
     }),
     route("PATCH /product-groups/:name", {
       summary:
-        "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. The value `null` removes a setting.",
+        "Rename a product, or set limits, sale dates or retirement for all its variants together. A product's purchase limit applies to the units of all its variants together. The value `null` removes a setting.",
       allow: allowOperators("stock"),
       since: stockSince,
       parameter: productPathParameter,
@@ -103,7 +103,10 @@ export const api = featureApi({
       reply: data(productReply),
       changes: {
         commands: ["edit-product"],
-        counter: { name: "bazaar_product_changes_total", help: "Answered changes of products by outcome." },
+        counter: {
+          name: "bazaar_product_changes_total",
+          help: "Answered requests to change products by outcome.",
+        },
       },
       handle: (call) => submit(call, { kind: "edit-product", product: call.parameter, ...call.body }),
     }),

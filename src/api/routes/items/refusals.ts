@@ -65,18 +65,24 @@ export const itemRefusals = {
   "insufficient-stock": {
     status: 409,
     meaning:
-      "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
+      "The item `name` has too few units. `available` says how many can be bought, and `held` how many are in holds and may come back. If the item is needed for a bundle, `usedBy` names that bundle.",
     facts: {
       ...itemErrorFields,
       ...quantityErrorFields,
-      held: optional(describe("Units in holds, which may come back.", integer)),
+      held: optional(
+        describe(
+          "Units that holds reserve. They go back on sale if those holds expire or are released.",
+          integer,
+        ),
+      ),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
     },
     message: shortageMessage,
   },
   "no-own-stock": {
     status: 409,
-    meaning: "The item has no stock besides that of the items that it uses.",
+    meaning:
+      "The item is a bundle that only uses the units of other items, so it has no stock of its own to change.",
     facts: itemErrorFields,
     message: ({ name }) => `${quote(name)} has no stock of its own. Name the items that it uses instead.`,
   },
@@ -102,14 +108,15 @@ export const itemRefusals = {
   },
   "max-quantity-exceeded": {
     status: 409,
-    meaning: "The item would have more units than the market's rules allow.",
+    meaning: "The request exceeds the item's limit per order, or would raise its stock above the maximum.",
     facts: { ...itemErrorFields, ...quantityErrorFields, ...productErrorFields },
     message: ({ name, product = name, requested, available }) =>
       `${requested} units of ${quote(product)} are too many: the limit per order or the item's maximum stock allows ${available} at most.`,
   },
   "stock-changed": {
     status: 409,
-    meaning: "The stock is not what the stocktake expected. `onHand` says what it is.",
+    meaning:
+      "The stock count was refused, because the stock differs from the request's `expected`. `onHand` is the current number of units.",
     facts: { name: string, onHand: integer, location: optional(string) },
     message: ({ name, onHand, location }) =>
       location !== undefined

@@ -22,7 +22,7 @@ const physicalStockFields = {
     integer,
   ),
   onHand: describe(
-    "Units on the shelf: available, held and committed ones. Present whenever `committed` is.",
+    "Units on the shelf: available, held and committed ones. This field is present whenever `committed` is present.",
     integer,
   ),
 };
@@ -56,7 +56,7 @@ export const itemReply = namedSchema(
         integer,
       ),
       sellVolume: describe(
-        "The part of `volume` that customers sold to the market. Only in markets that take sell orders, for items first ordered under rules 12 or later.",
+        "The part of `volume` that customers sold to the market. It is present only if the market takes sell orders, and the item was first ordered under rules version 12 or later.",
         integer,
       ),
       unitsSold: describe(
@@ -72,11 +72,14 @@ export const itemReply = namedSchema(
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
-        "The limits and sale dates that the product's variants share. Where the item has its own too, the item's fields show the stricter value.",
+        "The limits and sale dates that the product's variants share. If both the item and its product set a limit or date, the item's own field shows the stricter of the two.",
         reply({}, saleTermsReplyFields),
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),
-      ownQuantity: describe("The free units of the item's own stock, if it also has `uses`.", integer),
+      ownQuantity: describe(
+        "For a bundle that also has a stock of its own: the units of that stock that are neither held nor sold.",
+        integer,
+      ),
       locations: describe(
         "The stock at each location. Absent if the item's only location has always been `default`.",
         array(stockReply),

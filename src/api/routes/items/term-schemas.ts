@@ -8,27 +8,30 @@ import { boolean, integer, nullable, string, timestamp } from "../../http/schema
 /** What the API's reference says of each term. By default, a reply has the same description as a request. */
 const termMeanings: Readonly<Record<TermName, readonly [request: string, reply?: string]>> = {
   retired: [
-    "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
+    "If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid.",
     "A retired item cannot be ordered, and is missing from lists.",
   ],
-  maxPerOrder: ["Units that one order may have."],
+  maxPerOrder: ["The most units of this item that one order may have."],
   maxPerCustomer: [
-    "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
-    "Units that one customer may buy or hold.",
+    "Units that one `customer` may buy or hold, over all orders that are not cancelled. With this limit, every order of the item must name its customer. Orders from before the limit was first set do not count.",
+    "The most units of this item that one customer may buy or hold.",
   ],
   availableFrom: ["When the item goes on sale.", "When sales begin."],
-  availableUntil: ["When its sales end; not before `availableFrom`.", "When sales end."],
+  availableUntil: [
+    "The time from which the item can no longer be bought. It must not be before `availableFrom`.",
+    "When sales end.",
+  ],
   hidden: [
-    "`true` hides it from buyers. It is also hidden from callers without a key, unless the market's access is `open`.",
-    "Buyers cannot see the item. Nor can callers without a key, unless the market's access is `open`.",
+    "If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`.",
+    "If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`.",
   ],
   coversBundles: [
-    "`true`: its sale dates and limits also apply to the bundles that contain it. Bundles that were bought earlier do not count.",
-    "Its sale dates and limits also apply to the bundles that contain it.",
+    "If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits.",
+    "If true, the item's sale dates and purchase limits also apply to the bundles that contain it.",
   ],
   requiresShipping: [
-    "`true`: units that are sold from now on count as `committed` until they are shipped.",
-    "Sold units count as `committed` until they are shipped.",
+    "If true, units that are sold from now on count as `committed` until they are shipped.",
+    "If true, the item's sold units count as `committed` until they are shipped.",
   ],
   unit: [
     "What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg.",

@@ -29,8 +29,8 @@ export const api = featureApi<LiveStreams>({
       allow: allowVisitors,
       since: stockSince,
       query: {
-        name: parameter("The item. Give this or `product`.", text),
-        product: parameter("All variants of this product, except retired ones.", text),
+        name: parameter("The name of the item to watch. Send either this or `product`.", text),
+        product: parameter("The name of a product, to watch all its variants that are not retired.", text),
       },
       reply: { [eventStreamType]: eventStreamSchema },
       errors: ["item-not-found", "product-not-found"],
@@ -47,17 +47,20 @@ export const api = featureApi<LiveStreams>({
   metrics: {
     bazaar_live_pages: { type: "gauge", help: "Open connections that watch live stock." },
     bazaar_live_pages_max: { type: "gauge", help: "The limit on connections that watch live stock." },
-    bazaar_live_streams: { type: "gauge", help: "Different items and products that are watched." },
+    bazaar_live_streams: {
+      type: "gauge",
+      help: "Number of different items and products whose live stock is being watched.",
+    },
     bazaar_live_reads_total: { type: "counter", help: "Reads of watched items and products." },
     bazaar_live_events_total: { type: "counter", help: "Events of live stock that were written to pages." },
     bazaar_live_slow_pages_total: {
       type: "counter",
-      help: "Pages that were closed for not reading their events.",
+      help: "Connections for live stock that were closed because the web page did not read its events.",
     },
     bazaar_live_refusals_total: {
       type: "counter",
       labels: ["limit"],
-      help: "Requests for live stock beyond a limit, by that limit.",
+      help: "Requests for live stock that were refused because of a limit. The label names the limit.",
     },
   },
 });

@@ -59,7 +59,7 @@ const orderListAccess = { ...allowOperators("read", "checkout"), buyers: true } 
 
 const listOrdersRoute = route("GET /orders", {
   summary:
-    "List orders, newest first. A page may be short or empty although more orders follow, so read on until a reply has no `Link` header. The scope `checkout` allows only lists that are filtered by `customer` or `reference`. The scope `fulfill` allows only the export with `shipping=true`.",
+    "List orders, newest first. A page may be short or empty although more orders follow, so read on until a reply has no `Link` header. A key with only the scope `checkout` must filter the list by `customer` or `reference`. A key with only the scope `fulfill` can request nothing but the CSV export with `shipping=true`.",
   allow: { ...orderListAccess, ...allowOperators("read", "checkout", "fulfill") },
   query: orderFilters,
   reply: page(orderReply),
@@ -153,7 +153,10 @@ export const api = featureApi({
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],
-        counter: { name: "bazaar_cancellations_total", help: "Answered cancellations of orders by outcome." },
+        counter: {
+          name: "bazaar_cancellations_total",
+          help: "Answered requests to cancel orders by outcome.",
+        },
       },
       handle: (call) =>
         submitOrDryRun(call, {

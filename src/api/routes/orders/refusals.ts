@@ -51,21 +51,21 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   },
   "customer-required": {
     status: 422,
-    meaning: "The item is limited for each customer: add `customer`.",
+    meaning: "The item has a purchase limit per customer, so the request must have the field `customer`.",
     facts: itemErrorFields,
     message: ({ name }) =>
       `${quote(name)} has a limit per customer. Add the customer field. An existing hold cannot get one, so make a new hold for this item.`,
   },
   "customer-limit": {
     status: 409,
-    meaning: "The customer has as many units as are allowed.",
+    meaning: "The request would give the customer more units than `maxPerCustomer` allows.",
     facts: { ...itemErrorFields, ...quantityErrorFields, ...productErrorFields },
     message: ({ name, product = name, requested, available }) =>
       `The order exceeds the limit per customer: this customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,
-    meaning: "The price is beyond the order's limit.",
+    meaning: "The item's price is above the request's `maxPriceMinor`, or below its `minPriceMinor`.",
     facts: { ...itemErrorFields, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
       `${quote(name)} costs ${formatMinorUnits(priceMinor, digits)} ${currency}, which is beyond the order's price limit of ${formatMinorUnits(limitMinor, digits)}.`,
@@ -73,7 +73,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   "invalid-adjustments": {
     status: 422,
     meaning:
-      "The adjustments do not fit the order. The payment was neither accepted nor refused, so correct them and try again.",
+      "The `adjustments` (charges, taxes and discounts) do not fit the order. If you were confirming a hold, its payment was neither accepted nor refused. Correct the adjustments, and try again.",
     facts: { why: string },
     message: ({ why }) =>
       `${adjustmentErrorMessages[why]} Nothing was ordered: correct the adjustments, and send the request again.`,

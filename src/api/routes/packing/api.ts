@@ -52,13 +52,13 @@ const { metadata, fulfillment, fulfillments, revision } = orderOptionalFields;
 const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }, soldSkuField));
 
 const parcelReply = describe(
-  "With `location`: the units that this location packs, as a body for the request that ships them. Its parts may include some to fetch from elsewhere. Absent if the location only supplies parts for a bundle that another one packs.",
+  "If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. Absent if the location only supplies parts for a bundle that another one packs.",
   reply({ lines: array(reply({ line: integer, quantity: integer })), parts: partsReply }),
 );
 
 const unpaidFields = {
   unpaid: describe(
-    "The buyer has yet to pay some or all of it, or of an earlier order of its purchase. The reply to a change omits this.",
+    "True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field.",
     boolean,
   ),
   unpaidUnknown: describe(
@@ -75,10 +75,10 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. In the reply to a change, it shows the locations where the order reserved them instead.",
+        "The pick list: which units to take from which location. In the reply to a request that changes the order, the list shows where the order reserved the units.",
         partsReply,
       ),
-      fullyRefunded: describe("The buyer has got the whole payment back.", boolean),
+      fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),
     },
     { customer: string, metadata, fulfillment, fulfillments, revision, parcel: parcelReply, ...unpaidFields },
   ),
@@ -89,16 +89,25 @@ const importReply = namedSchema(
   reply(
     {
       dryRun: boolean,
-      shipped: describe("Parcels that are recorded now.", integer),
-      tracked: describe("Parcels that were recorded without a tracking text, and get it now.", integer),
-      unchanged: describe("Parcels whose order had their tracking text already.", integer),
-      skipped: describe("Rows without a tracking text, or with a status such as `Void`.", integer),
+      shipped: describe("The number of parcels that this import records.", integer),
+      tracked: describe(
+        "The number of parcels that had been recorded without a tracking text, and get one from this import.",
+        integer,
+      ),
+      unchanged: describe(
+        "The number of parcels that change nothing, because their order already has a parcel with that tracking text.",
+        integer,
+      ),
+      skipped: describe(
+        "The number of rows that were skipped because they have no tracking text, or a status such as `Void`.",
+        integer,
+      ),
       partial: describe(
         "Orders that have a parcel of this file, and still have units to ship.",
         array(integer),
       ),
       problems: describe(
-        "Parcels that are not recorded. `line` is that of the file.",
+        "The parcels that could not be recorded, each with its line in the file.",
         array(reply({ line: integer, order: integer, problem: string })),
       ),
       warnings: describe("What is skipped, or perhaps not read as you meant it.", array(fileWarningSchema)),
@@ -186,7 +195,7 @@ export const api = featureApi({
   routes: [
     route("GET /to-ship", {
       summary:
-        "List the orders that have units to ship, oldest first. A page of large orders may have fewer than `limit`.",
+        "List the orders that have units to ship, oldest first. If the orders are large, a page may have fewer of them than `limit` allows.",
       allow: allowOperators("read", "fulfill"),
       since: integritySince,
       query: {
@@ -195,7 +204,10 @@ export const api = featureApi({
           queryInteger(0),
         ),
         limit,
-        location: parameter("Only orders with `parts` at this location, and only those parts.", text),
+        location: parameter(
+          "Only orders with units to pick at this location. Each order's pick list (`parts`) then shows only those units.",
+          text,
+        ),
       },
       reply: page(packingReply),
       handle: (call, { lists }: PackingState) =>
@@ -219,7 +231,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         dryRun: parameter(
-          "Check the table against the orders, and record nothing. This does not check that each location has the units.",
+          "If true, Bazaar checks the table against the orders, and records nothing. This does not check that each location has the units.",
           queryBoolean,
         ),
       },

@@ -135,18 +135,19 @@ export const api = featureApi({
   refusals: {
     "purchase-changed": {
       status: 409,
-      meaning: "The purchase has had a refund, an exchange, a correction or an outcome since it was read.",
+      meaning:
+        "Since you read the purchase (the order with its exchanges), a refund, an exchange, a correction or a payout's outcome was recorded for it.",
       message:
         "This purchase has changed since it was read, so nothing was recorded. Read it again, check its figures, and send a new request.",
     },
     "payment-not-applicable": {
       status: 422,
-      meaning: "The order cannot have been paid in this way.",
+      meaning: "The payment that the request states is not possible for this order. `message` says why.",
       message: ({ obstacle }) => obstacleMessages[obstacle],
     },
     "order-erased": {
       status: 409,
-      meaning: "The order's customer was erased, so it takes no reference.",
+      meaning: "The order cannot be given a payment reference, because its customer was erased.",
       message:
         "This order's customer was erased, so it stores no new reference. Pay what is owed yourself, and settle the purchase by hand.",
     },
@@ -168,7 +169,10 @@ export const api = featureApi({
       ),
     },
     "purchase-settled": {
-      settled: describe("An order whose purchase was settled by hand.", reply({ number: integer })),
+      settled: describe(
+        "The order for which staff recorded that nobody owes anything any more.",
+        reply({ number: integer }),
+      ),
     },
   },
 });

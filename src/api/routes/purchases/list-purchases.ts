@@ -27,7 +27,7 @@ export const purchaseFilters = {
     queryBoolean,
   ),
   unpaid: parameter(
-    "If true, also list purchases with an order that is or may be unpaid. These may lack the field `need`.",
+    "If true, also list purchases with an order that is or may be unpaid. Such purchases may lack the field `need`, which says why staff must look at a purchase.",
     queryBoolean,
   ),
   before: orderConditions.before,

@@ -28,16 +28,20 @@ export const needReasons = [
 ] as const;
 
 const outcomeMeaning =
-  "What the comparison with the provider found. Staff must look at every outcome other than `settled`.";
+  "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
 const reasonMeaning = "Why the outcome is `unknown` or `refused`.";
 const amountMeaning = "The amount that is owed, missing or in doubt.";
-const failedMinorMeaning = "The sum of all failed transfers that the program has seen.";
+const failedMinorMeaning =
+  "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
-  "The idempotency key of a transfer that may still be under way. The next transfer must be tried under this key first.";
+  "The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first.";
 
 const outcomeFacts = {
   at: timestamp,
-  current: describe("False if the purchase's money has changed since.", boolean),
+  current: describe(
+    "False if the purchase's payments or refunds have changed since this was recorded.",
+    boolean,
+  ),
   failedMinor: describe(failedMinorMeaning, integer),
 };
 
@@ -57,7 +61,7 @@ const payment = reply(
   },
   {
     reference: string,
-    unpaidMinor: describe("What the buyer has yet to pay for it, if anything.", integer),
+    unpaidMinor: describe("What the buyer has yet to pay for this order, if anything.", integer),
     unpaidUnknown: describe(
       "True if the order is not recorded as fully paid, and the unpaid amount is unknown.",
       boolean,
@@ -69,8 +73,14 @@ export const purchaseReply = namedSchema(
   "Purchase",
   reply(
     {
-      orders: describe("The first order and those of its exchanges, oldest first.", array(integer)),
-      references: describe("The distinct payment references of these orders, oldest first.", array(string)),
+      orders: describe(
+        "The numbers of the purchase's orders, oldest first: the original order, and the orders that its exchanges placed.",
+        array(integer),
+      ),
+      references: describe(
+        "The distinct payment references of the purchase's orders, oldest first.",
+        array(string),
+      ),
       unreferencedOrders: describe(
         "The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out.",
         array(integer),
@@ -83,33 +93,36 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       providerBalanceMinor: describe(
-        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. Absent if orders are missing, a payment is shared, or the purchase was ever settled by hand.",
+        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. The field is absent if `missingOrders` lists an order, if another purchase names one of the same payments, or if staff ever settled the purchase by hand.",
         integer,
       ),
       version: describe(
-        "Changes whenever the purchase's money or its payout's outcome changes. It is the log position of that change. If it is absent, the market cannot record outcomes yet.",
+        "The position of the latest change to the purchase's payments, refunds or `payout`. It is absent if the market's rules version is too old to record the outcomes of payouts.",
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "Payment ids from before a correction, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field.",
+        "The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field.",
         array(string),
       ),
       sharedWith: describe(
-        `Up to ${sharersMax} orders of other purchases that name one of its payments, or did when a restore dropped them.`,
+        `Up to ${sharersMax} orders of other purchases that name one of this purchase's payments. Orders that a restore has dropped count too.`,
         array(integer),
       ),
       payableMinor: describe(
-        "The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. It excludes refunds that were offset against the unpaid rest of a partial payment.",
+        "The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. If the buyer paid only in part, it excludes refunds that merely lowered what the buyer still owes.",
         integer,
       ),
       confirmedMinor: describe(
-        "The part of `payableMinor` that a program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt.",
+        "The part of `payableMinor` that your payout program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt.",
         integer,
       ),
-      settledByHand: describe("The last settlement by hand.", reply(outcomeFacts)),
+      settledByHand: describe(
+        "Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record.",
+        reply(outcomeFacts),
+      ),
       payout: describe(
-        "The latest outcome.",
+        "The latest recorded result of paying out the purchase's refunds (docs/payouts.md).",
         reply(
           {
             outcome: describe(outcomeMeaning, stringEnum(...payoutOutcomes)),
@@ -120,12 +133,12 @@ export const purchaseReply = namedSchema(
           {
             reason: describe(reasonMeaning, stringEnum(...payoutReasons)),
             transferKey: describe(transferKeyMeaning, string),
-            byHand: describe("Whether staff recorded it.", boolean),
+            byHand: describe("True if staff recorded this result, and not the payout program.", boolean),
           },
         ),
       ),
       need: describe(
-        "Why staff must look at it.",
+        "Present if the purchase's payments or refunds need the staff's attention, and says why.",
         reply({
           reason: describe("What is wrong.", stringEnum(...needReasons)),
           amountMinor: describe(amountMeaning, integer),
@@ -144,13 +157,13 @@ export const paymentBody = annotate(
       ),
       reference: optional(
         describe(
-          "With `provider`: the payment's id. Without it, an exchange's order inherits its reference.",
+          "The payment's id, if `paid` is `provider`. If you leave it out for an order that an exchange placed, that order takes the reference of the earlier order.",
           text,
         ),
       ),
       amountMinor: optional(
         describe(
-          "With `elsewhere` or a `reference`: the total paid for this order so far, at most what it costs. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid.",
+          "The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid.",
           integerIn(0),
         ),
       ),
@@ -184,7 +197,10 @@ export const paymentBody = annotate(
   },
 );
 
-const version = describe("The purchase's `version` that you saw.", integerIn(0));
+const version = describe(
+  "The `version` that the purchase (the order with its exchanges) had when you read it.",
+  integerIn(0),
+);
 
 export const settlementBody = annotate(object("a settlement", { version, ...orderChangeFields }), {
   title: "SettlementByHand",
@@ -197,8 +213,15 @@ export const outcomeBody = annotate(
     outcome: describe(outcomeMeaning, oneOfWords(...payoutOutcomes)),
     reason: optional(describe(reasonMeaning, oneOfWords(...payoutReasons))),
     amountMinor: describe(amountMeaning, integerIn(0)),
-    failedMinor: optional(describe(`${failedMinorMeaning} By default it stays as it was.`, integerIn(0))),
-    transferKey: optional(describe(`${transferKeyMeaning} An outcome without it releases the key.`, text)),
+    failedMinor: optional(
+      describe(
+        `${failedMinorMeaning} If you leave it out, the amount that was recorded before stays.`,
+        integerIn(0),
+      ),
+    ),
+    transferKey: optional(
+      describe(`${transferKeyMeaning} Recording an outcome without this field clears the stored key.`, text),
+    ),
   }),
   { title: "PayoutOutcome", examples: [{ version: 1, outcome: "settled", amountMinor: 0 }] },
 );

@@ -29,9 +29,12 @@ const taxSchema = reply(
   { included: boolean, ...taxAmounts },
   {
     label: string,
-    other: describe("This row sums all taxes except the 100 largest.", boolean),
+    other: describe(
+      "If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest.",
+      boolean,
+    ),
     taxable: describe(
-      "The sales on which the tax was charged, without the tax. Needs rules version 11.",
+      "The sales on which the tax was charged, without the tax. The field exists from rules version 11 on.",
       reply({ ...taxAmounts, undetermined }),
     ),
   },
@@ -48,7 +51,9 @@ const paymentFields = {
   feeMinor: optionalAmount("Fees."),
   taxMinor: optionalAmount("Tax on top of the prices, before refunds."),
   includedTaxMinor: optionalAmount("Tax that the prices contain, before refunds."),
-  paidMinor: optionalAmount("Payments for this period's orders. An exchange counts with its difference."),
+  paidMinor: optionalAmount(
+    "Payments for this period's orders. For an exchange, only the price difference counts.",
+  ),
   refundedMinor: optionalAmount("Refunds in this period, for orders of any date, minus reversals."),
   netMinor: optionalAmount("Payments minus refunds."),
   taxes: optional(describe("Each tax that was collected or refunded in this period.", array(taxSchema))),

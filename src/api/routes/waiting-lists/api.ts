@@ -58,15 +58,25 @@ const entryFields = object("an entry", {
   sku: optional(sku),
   quantity: optional(
     describe(
-      "How many units the customer wants; by default 1. They are offered only all together.",
+      "How many units the customer wants; by default 1. The customer gets an offer only when that many units are available.",
       integerIn(1, waitingListLimits.quantity),
     ),
   ),
   customer: optionalOrNull(
     describe("The customer who waits. Required unless the request has a buyer's token.", text),
   ),
-  reference: optionalOrNull(describe("The offer gets this reference.", text)),
-  expiresIn: optional(describe("The offer's duration in seconds. Requires an API key.", expiresInField)),
+  reference: optionalOrNull(
+    describe(
+      "Your own label. When units are offered to the customer, the hold that reserves them gets it as its `reference`.",
+      text,
+    ),
+  ),
+  expiresIn: optional(
+    describe(
+      "For how many seconds offered units stay reserved for the customer. Only a caller with an API key may set this.",
+      expiresInField,
+    ),
+  ),
 });
 
 const newEntryBody = annotate(
@@ -84,7 +94,7 @@ const newEntryBody = annotate(
 );
 
 const entryIdField = describe(
-  "The entry's id. When units are offered to the customer, their hold gets the same id.",
+  "The id of the waiting-list entry. When units are offered to the customer, their hold gets the same id.",
   secret,
 );
 
@@ -102,7 +112,10 @@ const entryReply = namedSchema(
       customer: string,
       reference: string,
       place: describe("The place among the entries that wait for the same stock. 1 is the first.", integer),
-      expiresIn: describe("In the list: the duration of its offer, in seconds.", integer),
+      expiresIn: describe(
+        "For how many seconds units will be reserved once they are offered to this customer. Only `GET /waiting-list` shows this field.",
+        integer,
+      ),
     },
   ),
 );
@@ -267,7 +280,8 @@ export const api = featureApi({
   refusals: {
     "item-available": {
       status: 409,
-      meaning: "The item is not sold out, so it can be bought at once.",
+      meaning:
+        "The customer cannot join the waiting list, because the item is not sold out and can be bought at once.",
       facts: { name: string },
       message: ({ name }) =>
         `${quote(name)} is not sold out, so there is no need to join its waiting list. Order it, or make a hold.`,

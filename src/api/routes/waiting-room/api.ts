@@ -288,7 +288,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("PATCH /sales/:name", {
     summary:
-      "Change a sale's pacing, or move its opening if it has not opened yet. Buyers keep their places.",
+      "Change how a sale's stock limits the number of admitted buyers (`pacing`), or move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
     allow: allowOperators("stock"),
     since: integritySince,
     parameter: salePathParameter,
@@ -371,7 +371,8 @@ export const api = featureApi({
     },
     "admission-limit": {
       status: 409,
-      meaning: "The request has more units than the sale's `unitsPerBuyer`. The admission stays valid.",
+      meaning:
+        "The request has more units than the sale's `unitsPerBuyer`. The buyer stays admitted, and can try again with fewer units.",
       facts: { ...saleErrorFields, requested: integer, available: integer },
       message: ({ sale, requested, available }) =>
         `A buyer can take at most ${available} of the units of the sale ${quote(sale)}, not ${requested}. Ask for fewer with the same ticket.`,
@@ -385,7 +386,8 @@ export const api = featureApi({
     },
     "item-protected": {
       status: 409,
-      meaning: "The edit would undermine the sale, product or quota that `by` names (docs/waiting-room.md).",
+      meaning:
+        "The edit of the item would let buyers bypass a sale's queue or a limit. `by` names the sale, product or quota that would be bypassed (docs/waiting-room.md).",
       facts: { name: string, why: stringEnum(...Object.keys(itemProtectedMessages)), by: string },
       message: ({ name, why, by }) => itemProtectedMessages[why](quote(name), quote(by)),
     },
@@ -398,14 +400,14 @@ export const api = featureApi({
     },
     "sale-overlaps": {
       status: 409,
-      meaning: "A running sale has one of the items.",
+      meaning: "One of the new sale's items already belongs to a running sale.",
       facts: { ...saleErrorFields, name: string },
       message: ({ sale, name }) =>
         `${quote(name)} would need tickets for both this sale and the sale ${quote(sale)}. End that sale first, or leave its items out of this one. ${endingWarning}`,
     },
     "too-many-sales": {
       status: 409,
-      meaning: "100 sales are running.",
+      meaning: "The market already has 100 running sales, which is the limit.",
       message: `A market has at most ${saleLimits.running} sales at a time. End one first.`,
     },
     "sale-not-found": {
@@ -417,7 +419,7 @@ export const api = featureApi({
     },
     "sale-opened": {
       status: 409,
-      meaning: "The opening of a sale that has opened cannot be moved.",
+      meaning: "The sale has already opened, so its opening time cannot be changed.",
       facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has opened already. Pause it to stop admissions; nobody loses their place.`,
@@ -435,7 +437,8 @@ export const api = featureApi({
     },
     "no-presale": {
       status: 409,
-      meaning: "The sale was created without `presale`.",
+      meaning:
+        "A customer cannot be admitted without queueing, because the sale was created without `presale`.",
       facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} admits buyers only from its queue. Send the customer there, or end the sale and create it again with "presale": true. ${endingWarning}`,

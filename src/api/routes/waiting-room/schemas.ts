@@ -45,7 +45,7 @@ const saleFields = object("a sale", {
   items: optional(list("items", text, saleLimits.items)),
   products: optional(
     describe(
-      "Products whose variants are all included, even future ones.",
+      "The products in the sale. All their variants belong to the sale, even those that you add later.",
       list("products", text, saleLimits.products),
     ),
   ),
@@ -120,7 +120,10 @@ export const newAdmissionBody = annotate(object("an admission", { customer: text
 export const admissionReply = namedSchema(
   "Admission",
   reply({
-    ticket: describe("Send it with the customer's order or hold.", string),
+    ticket: describe(
+      "The proof that the customer is admitted to the sale. Send it with the customer's order or hold.",
+      string,
+    ),
     expiresIn: describe("Seconds for which the admission lasts, from when it was issued.", integer),
   }),
 );
@@ -141,7 +144,10 @@ export const queuePollBody = annotate(
 const saleStatus = stringEnum("scheduled", "open", "paused", "ended");
 const saleStockFields = {
   available: describe("Units that can be bought now.", integer),
-  held: describe("Units in holds, which may come back.", integer),
+  held: describe(
+    "Units that holds reserve. They go back on sale if those holds expire or are released.",
+    integer,
+  ),
 };
 
 export const saleReply = namedSchema(
@@ -150,7 +156,10 @@ export const saleReply = namedSchema(
     {
       ...{ name: string, status: saleStatus, items: array(string), products: array(string) },
       ...{ opensAt: timestamp, admissionSeconds: integer },
-      seedHash: describe("The SHA-256 of the text of `seed`.", string),
+      seedHash: describe(
+        "The SHA-256 hash of `seed`, taken as text. It lets anybody check that the seed of the queue's lottery was fixed in advance.",
+        string,
+      ),
     },
     {
       admitted: describe(
@@ -168,7 +177,7 @@ export const saleReply = namedSchema(
         integer,
       ),
       pacing: describe(
-        "How the stock limits the number of admitted buyers. Absent: `total`.",
+        "How the stock limits the number of admitted buyers. If the field is absent, the pacing is `total`.",
         stringEnum(...admissionPacingModes),
       ),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
@@ -185,13 +194,16 @@ export const queuePlaceReply = namedSchema(
   "Place",
   reply(
     {
-      ticket: describe("The buyer's ticket. Send it with the next call, and with the order or hold.", string),
+      ticket: describe(
+        "The buyer's ticket. Send it each time that you poll the queue, and with the order or hold.",
+        string,
+      ),
       status: describe(
-        "`missed`: the buyer missed their turn, and is now last.",
+        "The buyer's state in the queue. `missed` means that the buyer missed their turn, and is now last.",
         stringEnum("waiting", "admitted", "missed", "sold-out"),
       ),
       retryIn: describe(
-        "Seconds until the next poll; several minutes in a long queue. A buyer who stops polling counts as gone.",
+        "How many seconds to wait before polling the queue again, which can be several minutes in a long queue. A buyer who stops polling is treated as having left.",
         decimal,
       ),
       sale: saleStatus,
@@ -199,8 +211,14 @@ export const queuePlaceReply = namedSchema(
     },
     {
       opensIn: describe("Seconds until the opening.", decimal),
-      rank: describe("Lower values are admitted first. Derived from the arrival time and the seed.", integer),
-      place: describe("An estimate. 1 is next.", integer),
+      rank: describe(
+        "The buyer's rank in the queue, computed from their arrival time and the sale's random `seed`. Buyers with lower ranks are admitted first.",
+        integer,
+      ),
+      place: describe(
+        "The buyer's estimated place in the queue, where 1 is the next to be admitted.",
+        integer,
+      ),
       expiresIn: describe("Seconds for which the admission lasts.", integer),
     },
   ),

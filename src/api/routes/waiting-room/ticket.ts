@@ -25,7 +25,9 @@ const ticketTextSchema = field({ type: "string", minLength: 1, maxLength: ticket
 );
 
 export const ticketField = {
-  ticket: optionalOrNull(describe("The ticket from a sale's queue.", ticketTextSchema)),
+  ticket: optionalOrNull(
+    describe("The ticket that the buyer got on joining a sale's queue.", ticketTextSchema),
+  ),
 };
 
 export type WithTicket<T> = T & { readonly ticket?: string };
@@ -33,7 +35,7 @@ export type WithTicket<T> = T & { readonly ticket?: string };
 export const invalidTicketError: ErrorKind = {
   reason: "invalid-ticket",
   status: 403,
-  meaning: "The ticket is forged, or another customer's.",
+  meaning: "The ticket for the sale's queue is forged, or belongs to another customer.",
 };
 
 export const forgedTicketProblem = problem(

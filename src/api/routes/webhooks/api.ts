@@ -232,7 +232,8 @@ export const api = featureApi({
     }),
     route("POST /webhooks/:id/resume", {
       ...webhookChangeOptions("resume-webhook"),
-      summary: "Try to deliver again now, beginning with the first change that the receiver lacks.",
+      summary:
+        "Make a webhook whose deliveries have failed try again now, beginning with the first change that its receiver lacks.",
       handle: (call) => submit(call, { kind: "resume-webhook", webhook: call.parameter }),
     }),
     failingChangeRoute("retry", "Repeat the failed delivery of one change now."),
@@ -297,7 +298,7 @@ export const api = featureApi({
     bazaar_webhook_lag_seconds: {
       type: "gauge",
       labels: ["webhook"],
-      help: "Age of the oldest change that a webhook has not received; 0: it has all of them.",
+      help: "Age of the oldest change that a webhook has not received, or 0 if it has received all changes.",
     },
     bazaar_webhooks_failed: {
       type: "gauge",

@@ -44,10 +44,11 @@ export function webhookForApi(
 }
 
 export const optionMeanings = {
-  types: "Only these events are sent, and `customer.erased`. Default: all.",
-  excludeTypes: "These events are never sent.",
+  types:
+    "The types of event that the webhook sends; by default all. `customer.erased` is sent even if you do not list it.",
+  excludeTypes: "The types of event that the webhook never sends.",
   concurrency:
-    "How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. So do the changes that belong to no hold or order. By default, all changes are sent one by one.",
+    "How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. The changes that belong to no hold or order also arrive in sequence among themselves. By default, all changes are sent one by one.",
 } as const;
 
 export const optionFields = {
@@ -59,7 +60,7 @@ export const webhookFields = {
   id: integer,
   url: string,
   status: describe(
-    "`failing`: a change has failed, and is retried. `failed`: nothing is sent until `resume`, `retry` or `skip`. Both come with `error` and `failingSince`.",
+    "`failing` means that the delivery of a change has failed, and is being retried. `failed` means that nothing is sent until you call `resume`, `retry` or `skip`. In both states, the webhook has the fields `error` and `failingSince`.",
     stringEnum("active", "failing", "failed"),
   ),
   delivered: describe(
@@ -73,7 +74,10 @@ const failingChange = namedSchema(
   reply({
     change: describe("The change's id.", string),
     error: describe("The receiver's last status, such as `status 500`, or why it gave none.", string),
-    since: describe("When the first attempt failed. Resuming or moving the webhook resets it.", timestamp),
+    since: describe(
+      "When the first attempt to deliver this change failed. Resuming the webhook or changing its URL resets this time.",
+      timestamp,
+    ),
   }),
 );
 export const failureFields = {
@@ -81,20 +85,23 @@ export const failureFields = {
   failingSince: timestamp,
   failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
   pending: describe(
-    "Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. At 1,000, the webhook waits.",
+    "Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. When this number reaches 1,000, the webhook takes on no further changes until it falls.",
     integer,
   ),
 };
 const behindSeconds = describe(
-  "In the list: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped.",
+  "Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped.",
   integer,
 );
 export const overlapEndsAt = describe(
-  "Until then, deliveries are also signed with the previous secret.",
+  "After the webhook got a new secret: the time until which deliveries are also signed with the previous secret.",
   timestamp,
 );
 const removalFields = {
-  dropped: describe("After a removal: the number of undelivered changes. The feed keeps them.", integer),
+  dropped: describe(
+    "Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed.",
+    integer,
+  ),
   countIncomplete: describe("True if more changes than `dropped` may be undelivered.", boolean),
 };
 export const webhookReply = namedSchema(

@@ -19,7 +19,7 @@ export const orderExportParameters = {
   ...orderConditions,
   ...csvStyleParameters,
   payments: parameter(
-    "With `format=csv`: a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
+    "If true, the CSV export has a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
     queryBoolean,
   ),
   breakdown: parameter(
@@ -27,12 +27,12 @@ export const orderExportParameters = {
     oneOfWords("parts", "taxes"),
   ),
   shipping: parameter(
-    "With `format=csv`: a row for each line that is still to ship, with metadata as columns and without amounts. The scope `fulfill` suffices.",
+    "If true, the CSV export has a row for each line that is still to ship, with metadata as columns and without amounts. A key with the scope `fulfill` may request this export.",
     queryBoolean,
   ),
   location: parameter("With `shipping=true`: only the units that this location packs.", text),
   revenue: parameter(
-    "With `format=csv`: add the column `revenue`, whose sum is the revenue of `GET /reports/sales`.",
+    "If true, the CSV export also has the column `revenue`, whose sum is the revenue of `GET /reports/sales`.",
     queryBoolean,
   ),
 };

@@ -36,7 +36,12 @@ const adjustmentSchema = convert(
       integerIn(-priceMinorMax, priceMinorMax),
     ),
     label: optionalOrNull(text),
-    line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
+    line: optional(
+      describe(
+        "The index of the order's line to which the adjustment applies, counted from 0.",
+        integerIn(0, linesPerOrder - 1),
+      ),
+    ),
     included: optional(describe("Whether the prices already contain this tax.", flag)),
     taxableMinor: optional(
       describe(
@@ -45,7 +50,10 @@ const adjustmentSchema = convert(
       ),
     ),
     of: optional(
-      describe("For a discount or tax that belongs to the shipping charge.", oneOfWords("shipping")),
+      describe(
+        "Send `shipping` if this discount or tax belongs to the shipping charge.",
+        oneOfWords("shipping"),
+      ),
     ),
   }),
   ({ included, ...others }) => {
@@ -61,7 +69,7 @@ export const adjustmentsField = list("adjustments", adjustmentSchema, adjustment
 export const metadataChangeField = field<MetadataChange>(
   {
     type: "object",
-    description: `The shop's key-value strings, at most ${metadataLimits.bytes} bytes with their keys.`,
+    description: `Your own data, as an object whose values are strings. They may take at most ${metadataLimits.bytes} bytes with their keys.`,
     maxProperties: metadataLimits.keys,
     propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
     additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },

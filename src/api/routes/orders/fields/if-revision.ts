@@ -10,7 +10,7 @@ import type { Views } from "../../../http/writes/change-context.ts";
 export const orderChangeFields = {
   ifRevision: optional(
     describe(
-      "The `revision` that you saw, or 0 if there was none. If the order has changed since, the request is refused.",
+      "The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused.",
       integerIn(0),
     ),
   ),

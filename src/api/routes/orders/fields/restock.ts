@@ -6,7 +6,7 @@ import { flag } from "../../../http/schemas/fields.ts";
 import { describe, optional } from "../../../http/schemas/reader.ts";
 
 export const restockField = optional(
-  describe("`false`: the units are written off, instead of being sold again.", flag),
+  describe("If false, the units are written off, instead of going back on sale.", flag),
 );
 
 /**

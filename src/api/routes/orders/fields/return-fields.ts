@@ -35,7 +35,12 @@ export const distinctLinesSchema = <Line extends { readonly line: number }>(
 
 const returnedLine = {
   ...lineUnitsFields,
-  fulfilled: optional(describe("Whether the units were shipped. Required if the line has both kinds.", flag)),
+  fulfilled: optional(
+    describe(
+      "Whether the returned units had been shipped. You must send this if the order's line has both shipped and unshipped units.",
+      flag,
+    ),
+  ),
 };
 
 export const returnedLines = distinctLinesSchema(object("a returned line", returnedLine));
@@ -54,7 +59,7 @@ export const returnFields = {
   location: optional(describe("The location for returned units. Default: their original location.", text)),
   missingAt: optional(
     describe(
-      "With `restock: false`: the location whose shelf lacks the unshipped units, as on the pick list.",
+      "If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them.",
       text,
     ),
   ),

@@ -40,13 +40,13 @@ export const orderPathParameter: PathParameter<OrderNumber> = {
 export const secret = annotate(anyText, { pattern: "^[0-9a-f]{32}$" });
 
 const sourceLocations = describe(
-  "Where the units come from. Absent: from `default`. Empty: the item has no stock of its own.",
+  "The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own.",
   array(namedSchema("LineSource", reply({ location: string, quantity: integer }))),
 );
 
 export const soldSkuField = {
   sku: describe(
-    "The item's sku at the sale, if it had one. Absent in holds, and in orders from before rules 13.",
+    "The sku that the item had when it was sold, if any. It is absent in holds, and in orders placed before rules version 13.",
     string,
   ),
 };
@@ -107,24 +107,29 @@ const orderRequiredFields = {
 const lineUnits = { line: describe("The line's index in the order, from 0.", integer), quantity: integer };
 
 const returnedUnitsFields = {
-  lines: array(reply(lineUnits, { fulfilled: describe("Only if the units had been shipped.", boolean) })),
+  lines: array(
+    reply(lineUnits, { fulfilled: describe("Present if the returned units had been shipped.", boolean) }),
+  ),
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
 
 const returnDestinationFields = {
   location: describe(
-    "Where the units went, or were missing. Absent if the request named no location.",
+    "The location to which the units were returned, or at which they were written off as missing. Absent if the request named no location.",
     string,
   ),
   refundMinor: describe(
-    "What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units.",
+    "What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units.",
     integer,
   ),
-  exchangedFor: describe("The order towards which the refund was credited. Do not pay it out.", integer),
+  exchangedFor: describe(
+    "If the return was part of an exchange: the number of the new order, towards which the refund was credited. Do not pay such a refund out to the buyer.",
+    integer,
+  ),
 };
 
 const refundBreakdownSchema = describe(
-  "What the refund gives back. Without included taxes, the amounts add up to `refundMinor`.",
+  "This object divides a refund into its parts. They add up to the refund's `refundMinor`, if you leave out the taxes that are marked `included`.",
   namedSchema(
     "RefundBreakdown",
     reply({
@@ -144,19 +149,22 @@ const refundCommonFields = {
   ),
   breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund was reversed or corrected.", timestamp),
-  owedMinor: describe("What is still owed for this reversed refund.", integer),
+  owedMinor: describe(
+    "If the refund was reversed (withdrawn): how much of it the shop still owes the buyer.",
+    integer,
+  ),
   correctedBy: describe("The `refundId` of the refund that has replaced this one.", integer),
   paidElsewhere: describe("True if the buyer got the money without the payment provider.", boolean),
 };
 
 const refundInFeedFields = {
   refundId: describe(
-    "The id that a correction or reversal names. Refunds from before 0.7 have it only in their order.",
+    "The refund's id, which you send to correct or reverse it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order.",
     integer,
   ),
 };
 const paidElsewhereMinor = describe(
-  "The amount, if it was paid elsewhere. `refundMinor` is then 0.",
+  "The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0.",
   integer,
 );
 
@@ -166,12 +174,15 @@ export const returnInFeed = reply(
 );
 
 const refundOptionalFields = {
-  reference: describe("`(erased)` once the customer is erased.", string),
+  reference: describe(
+    "Your own label for the refund. It reads `(erased)` once the order's customer has been erased.",
+    string,
+  ),
   of: stringEnum(...refundableParts),
   line: integer,
   corrects: describe("The `refundId` of the refund that this one replaces.", integer),
   freedBy: describe(
-    "Present if a correction added this refund, because the wrong refund had made a later return or cancellation refund too little. It is the correction's `refundId`.",
+    "A refund that was too high can make a later return or cancellation pay back too little. Correcting the wrong refund then adds a refund of the difference, in which this field is the correction's `refundId`.",
     integer,
   ),
 };
@@ -184,7 +195,7 @@ const orderReturnSchema = namedSchema(
       ...returnDestinationFields,
       ...refundCommonFields,
       overpaidMinor: describe(
-        "How much this return refunded too much, because earlier refunds had already paid back part of the units' price. Absent: 0.",
+        "How much this return refunded too much, because earlier refunds had already paid back part of the units' price. If the field is absent, its value is 0.",
         integer,
       ),
     },
@@ -194,7 +205,7 @@ const orderReturnSchema = namedSchema(
 export const metadataReply = rawJsonSchema({ type: "object", additionalProperties: string });
 
 export const pickedParts = describe(
-  "The locations from which the parcel's units were taken. Present if there are several, and the order had reserved the units elsewhere.",
+  "The locations from which the parcel's units were taken. The field is present if the units came from several locations, and the order had reserved them elsewhere.",
   array(
     namedSchema("PickedPart", reply({ line: integer, id: integer, quantity: integer, location: string })),
   ),
@@ -210,7 +221,7 @@ export const balanceReply = namedSchema(
     {
       amountMinor: describe("What the buyer or the shop owes. It is positive.", integer),
       providerRefundsMinor: describe(
-        "The total that the payment provider should have refunded. Present until a payout program confirms it. `owedBy` and `amountMinor` assume that exactly this total was refunded.",
+        "The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. `owedBy` and `amountMinor` assume that exactly this total was refunded.",
         integer,
       ),
     },
@@ -234,23 +245,29 @@ export const orderOptionalFields = {
     ),
   ),
   grandTotalMinor: describe(
-    "What was charged: the goods and the adjustments. Absent: `totalMinor`.",
+    "What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`.",
     integer,
   ),
-  refundMinor: describe("What the cancellation refunds. The feed shows 0 if it was paid elsewhere.", integer),
+  refundMinor: describe(
+    "The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider.",
+    integer,
+  ),
   refundId: describe("The id of the cancellation's refund.", integer),
   refundBreakdown: refundBreakdownSchema,
   refundReversedAt: refundCommonFields.reversedAt,
   refundOwedMinor: refundCommonFields.owedMinor,
   refundCorrectedBy: refundCommonFields.correctedBy,
   refundPaidElsewhere: refundCommonFields.paidElsewhere,
-  paidElsewhereMinor: describe("The part of `refundedMinor` that was paid elsewhere. Absent: 0.", integer),
+  paidElsewhereMinor: describe(
+    "The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0.",
+    integer,
+  ),
   refundedMinor: describe(
-    "The sum over returns, refunds and the cancellation, less reversals. Absent: 0.",
+    "The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0.",
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. If a refund lowered an earlier return and was then reversed, this includes the difference. Absent if no refund has changed these amounts, or if the order is cancelled.",
+    "For each line, what a return of all its remaining units would refund. If an earlier return paid back less because of a refund that has since been reversed, the amount includes what that return withheld. Absent if no refund has changed these amounts, or if the order is cancelled.",
     array(integer),
   ),
   owedMinor: describe(
@@ -262,7 +279,7 @@ export const orderOptionalFields = {
     integer,
   ),
   refunds: describe(
-    "Refunds without goods.",
+    "The order's refunds for which no goods came back.",
     array(
       namedSchema(
         "OrderRefund",
@@ -270,25 +287,37 @@ export const orderOptionalFields = {
       ),
     ),
   ),
-  revision: describe("How often the order has changed, for `ifRevision`. Absent: 0.", integer),
+  revision: describe(
+    "How often the order has changed. Send it as `ifRevision` to have a request refused if the order changes again first. If the field is absent, its value is 0.",
+    integer,
+  ),
   metadata: metadataReply,
-  payoutNote: describe("`metadata.payout`, if it was set after the order was placed.", string),
-  holdReference: describe("The reference of its hold, if the order has another.", string),
-  paid: describe("How it was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
+  payoutNote: describe(
+    "A copy of the order's `metadata.payout`, present only if that key was set after the order was placed.",
+    string,
+  ),
+  holdReference: describe(
+    "The reference of the hold that became this order, if it differs from the order's `reference`.",
+    string,
+  ),
+  paid: describe("How the order was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
   paidMinor: describe("The total that was paid for the order, if a request has stated it.", integer),
-  originalReference: describe("The reference with which it was placed, if that was corrected.", string),
+  originalReference: describe(
+    "The reference with which the order was placed, if `reference` was corrected later.",
+    string,
+  ),
   exchange: reply(
     {
       of: describe("The order whose units were returned for this one.", integer),
       creditMinor: integer,
       differenceMinor: describe(
-        "What the buyer has to pay. If it is negative, it is to be refunded.",
+        "What the buyer has to pay for the new order after the credit. A negative amount is to be refunded to the buyer.",
         integer,
       ),
     },
     {
       paidElsewhereMinor: describe(
-        "Only in `order-placed`: a difference that was paid elsewhere. `differenceMinor` is then 0.",
+        "The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field, and its `differenceMinor` is then 0.",
         integer,
       ),
     },
@@ -317,10 +346,13 @@ export const orderEventSchemas = {
         ...refundInFeedFields,
         paidElsewhere: refundCommonFields.paidElsewhere,
         reference: describe(
-          "Present if, and only if, the refund was paid outside the payment provider. It can be `(paid elsewhere)` or `(erased)`.",
+          "The refund's reference, which is present exactly if the refund was paid outside the payment provider. It reads `(paid elsewhere)` if the refund has no reference, and `(erased)` if the customer was erased.",
           string,
         ),
-        providerReference: describe("The reference of a refund that was not paid elsewhere.", string),
+        providerReference: describe(
+          "The refund's reference, if the refund goes through the payment provider.",
+          string,
+        ),
       },
     ),
   },
@@ -361,26 +393,32 @@ export const orderReply = namedSchema(
     ...orderOptionalFields,
     cancelledAt: timestamp,
     returns: describe(
-      "The order's returns. They leave its status `filled`. A later cancellation takes back only the remaining units.",
+      "The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units.",
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. The reply to a refund or return has one if `owedMinor` fell by more than was refunded. The reply to a correction has them if it has `misallocated`.",
+      "Warnings for staff. The reply to a refund or return has a warning if `owedMinor` fell by more than was refunded. The reply to a refund's correction has warnings if it has the field `misallocated`.",
       array(string),
     ),
     misallocated: describe(
-      "Only in the reply to a correction. Lists refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part.",
+      "This field appears only in the reply to the correction of a wrong refund. It lists other refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part.",
       array(
         reply(
           {
-            refundId: describe("The refund to correct with `reallocate`.", integer),
+            refundId: describe(
+              "The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`.",
+              integer,
+            ),
             amountMinor: describe(
               "The amount that can now be moved back to the parts that the refund was meant for.",
               integer,
             ),
           },
           {
-            exchangedFor: describe("Set if it is an exchange's credit, which cannot be corrected.", integer),
+            exchangedFor: describe(
+              "If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected.",
+              integer,
+            ),
           },
         ),
       ),

@@ -57,7 +57,7 @@ export const purchaseFields = {
       list("locations", text, locationsMax),
     ),
   ),
-  split: optional(describe("`false`: all units must come from one location.", flag)),
+  split: optional(describe("If false, all units must come from one location.", flag)),
 };
 
 export const lineList = list("lines", object("a line", lineFields), linesPerOrder);
@@ -186,7 +186,8 @@ export function linesSchema(side: Side): Reader {
  * `more` fields.
  */
 export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] {
-  const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
+  const selling =
+    "Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.";
   const ofSide =
     side === "buy"
       ? { type: optional(oneOfWords(side)), ...purchaseFields }
@@ -195,7 +196,12 @@ export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] 
   const forms = [
     itemReferenceFields(side, "name"),
     itemReferenceFields(side, "sku"),
-    { lines: describe("Several items, each with its own price limit.", linesSchema(side)) },
+    {
+      lines: describe(
+        "The items of an order with several lines. Each line has its own quantity, and may have its own price limit.",
+        linesSchema(side),
+      ),
+    },
   ];
   return forms.map((form) => object("an order", { ...form, ...common }));
 }

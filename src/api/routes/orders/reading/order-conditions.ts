@@ -26,7 +26,7 @@ export const orderConditions = {
   name: parameter("Only orders with a line of this item.", text),
   uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
   shippingMissed: parameter(
-    "With `uses`: only orders with units that were sold while the item did not require shipping, and are neither cancelled nor returned.",
+    "If true, only orders with units of the item in `uses` that were sold while that item did not require shipping, and are neither cancelled nor returned.",
     queryBoolean,
   ),
   customer: parameter("Only the results for this customer.", text),

@@ -25,7 +25,7 @@ import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 
 export const orderChangeCounter = {
   name: "bazaar_order_changes_total",
-  help: "Answered refunds, fulfilments and changes of metadata by outcome.",
+  help: "Answered requests to record refunds or fulfillments, or to change an order's metadata by outcome.",
 } as const;
 
 export const orderRouteOptions = {
@@ -35,7 +35,12 @@ export const orderRouteOptions = {
 };
 
 const partFields = {
-  line: optional(describe("Instead of `of`: the line that it is for, from 0.", lineUnitsFields.line)),
+  line: optional(
+    describe(
+      "The index of the order's line that is refunded, counted from 0. Send either this or `of`.",
+      lineUnitsFields.line,
+    ),
+  ),
 };
 
 const withOnePart = <Body extends { readonly of?: string; readonly line?: number }>(
@@ -67,7 +72,10 @@ const refundBody = convert(
 
 const correctionBody = convert(
   object("a correction", {
-    refundId: describe("The wrong refund, which may be that of a return or the cancellation.", integerIn(1)),
+    refundId: describe(
+      "The id of the refund to correct. It may also be the refund of a return, or of the order's cancellation.",
+      integerIn(1),
+    ),
     refundMinor: optional(describe("The right amount, or 0 to withdraw the refund.", integerIn(0))),
     of: optional(
       describe(
@@ -77,12 +85,15 @@ const correctionBody = convert(
     ),
     ...partFields,
     reference: optional(
-      describe("The right reference. The old one stays, unless `paidElsewhere` changes.", text),
+      describe(
+        "The corrected reference. If you leave it out, the refund keeps its old reference, unless you change `paidElsewhere`.",
+        text,
+      ),
     ),
     ...paidElsewhereFields,
     reallocate: optional(
       describe(
-        "Divides the refund anew among goods, shipping and fees, even if its amount stays. Use it for a refund that `misallocated` names. Default: false.",
+        "If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false.",
         flag,
       ),
     ),
@@ -196,7 +207,8 @@ export const api = featureApi({
     },
     "refund-has-no-part": {
       status: 422,
-      meaning: "The refund is for returned or cancelled units, so it cannot be moved to another part.",
+      meaning:
+        "The refund belongs to a return or a cancellation, so a correction cannot assign it to another part of the order, such as shipping.",
       message:
         'This refund is for returned or cancelled units, and stays with them. Leave out "of" and "line".',
     },
@@ -213,7 +225,7 @@ export const api = featureApi({
     },
     "too-many-changes": {
       status: 409,
-      meaning: `The order has had ${eventsOfKindMax} changes of this kind, or fewer large ones.`,
+      meaning: `The order has reached its limit of ${eventsOfKindMax} changes of this kind, such as partial refunds. Very large changes reach the limit sooner.`,
       message: `This order has reached its limit of ${eventsOfKindMax} changes of this kind (fewer if they are large). You can still ship, refund or return everything that remains at once.`,
     },
   },

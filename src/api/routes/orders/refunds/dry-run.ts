@@ -28,7 +28,7 @@ import { readBalance, readPurchase } from "../reading/read-purchase.ts";
 
 export const dryRunQuery = {
   dryRun: parameter(
-    "Only show the result, with the purchase's `balance`. Nothing changes, and `Idempotency-Key` is ignored.",
+    "If true, the reply only previews the result, and its `balance` says who would then owe how much. Nothing changes, and `Idempotency-Key` is ignored.",
     queryBoolean,
   ),
 };

@@ -38,7 +38,10 @@ const exchangeFields = {
   lines: publishAs(lineList, { extends: linesSchema("buy") }),
   // An absent text is inherited, so `null` could not mean "none".
   reference: optional(
-    describe("The id of the payment for the difference. Default: the old order's reference.", text),
+    describe(
+      "The id of the payment with which the buyer paid the exchange's price difference. Default: the old order's reference.",
+      text,
+    ),
   ),
   customer: optional(describe("The new order's customer. Default: the old order's customer.", text)),
   metadata: optional(metadataField),
@@ -52,7 +55,7 @@ const exchangeFields = {
   ),
   offer: optional(
     describe(
-      "The id of the customer's offer from a waiting list. The new order takes its units at its prices; `lines` must match it.",
+      "The id of the customer's offer from a waiting list. The new order takes the offered units at the offer's prices, and `lines` must match the offer.",
       field(
         { extends: secret },
         (id) => (typeof id === "string" && parseHash(id)) || mustBe("an offer's id", id),
@@ -61,7 +64,7 @@ const exchangeFields = {
   ),
   paidElsewhere: optional(
     describe(
-      "Whether the difference, in either direction, is paid outside the payment provider, as in cash.",
+      "Whether the exchange's price difference is paid or refunded outside the payment provider, for example in cash.",
       flag,
     ),
   ),
@@ -129,7 +132,8 @@ export const api = featureApi({
   refusals: {
     "offer-mismatch": {
       status: 409,
-      meaning: "The `offer` of an exchange is not an offer of its lines to its customer.",
+      meaning:
+        "The waiting-list offer that the exchange names in `offer` does not match the exchange's lines or customer.",
       message:
         "The field offer does not name a waiting-list offer of exactly these lines to this customer, so nothing was exchanged. Compare the offer's customer, items, quantities and prices with the exchange.",
     },

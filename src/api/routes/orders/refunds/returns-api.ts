@@ -51,7 +51,7 @@ export const api = featureApi({
       reply: data(orderReply),
       changes: {
         commands: ["return-units"],
-        counter: { name: "bazaar_returns_total", help: "Answered returns of units by outcome." },
+        counter: { name: "bazaar_returns_total", help: "Answered requests to return units by outcome." },
       },
       handle: (call) =>
         submitOrDryRun(call, { kind: "return-units", order: call.parameter, ...call.body.returned }),
@@ -74,7 +74,8 @@ export const api = featureApi({
     },
     "return-too-large": {
       status: 409,
-      meaning: "The buyer has fewer units of this line. `available` says how many.",
+      meaning:
+        "The request returns more units of an order's line than the buyer still has. `available` says how many can be returned.",
       facts: { line: integer, ...quantityErrorFields },
       message: ({ line, requested, available }) =>
         `Line ${line} has ${unitsText(available)} that can still be returned, not ${requested}. Lines are numbered from 0.`,

@@ -47,17 +47,19 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another parcel took that unit, it leaves the location that has its substitute.",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another order's parcel has taken the reserved unit, the unit that replaces it is sent from its own location.",
       text,
     ),
   ),
   parts: optional(
     describe(
-      "Where the units were picked, as in the `parts` of `GET /to-ship`. List all parts of a line, or none. `location` applies to the other lines.",
+      "Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`.",
       list("parts", pickedPart, requestLimits.partsPerOrder),
     ),
   ),
-  tracking: optionalOrNull(describe("For example the carrier and the parcel's number.", text)),
+  tracking: optionalOrNull(
+    describe("The parcel's tracking text, for example the carrier and the parcel's number.", text),
+  ),
   ...orderChangeFields,
 });
 
@@ -147,19 +149,22 @@ export const api = featureApi({
     },
     "parts-mismatch": {
       status: 409,
-      meaning: "The `parts` of a line are not what the parcel takes for that line.",
+      meaning:
+        "The picked units that the request lists in `parts` do not match the units that the parcel needs for that line of the order.",
       facts: { line: integer },
       message: ({ line }) =>
         `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship/{number} does, or none.`,
     },
     "already-fulfilled": {
       status: 409,
-      meaning: "In a table of parcels: the order has a fulfillment with this tracking text already.",
+      meaning:
+        "An imported table of parcels has a tracking text that one of the order's fulfillments already has.",
       message: "The order has a fulfillment with this tracking text already.",
     },
     "tracking-erased": {
       status: 409,
-      meaning: "In a table of parcels: the order's earlier tracking texts were erased with its customer.",
+      meaning:
+        "Bazaar cannot tell whether an imported parcel is already recorded, because the order's tracking texts were erased with its customer.",
       message:
         "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled manually.",
     },
@@ -171,7 +176,8 @@ export const api = featureApi({
     },
     "fulfillment-too-large": {
       status: 409,
-      meaning: "The line has fewer units to ship. `available` says how many.",
+      meaning:
+        "The parcel has more units of an order's line than are left to ship. `available` says how many are left.",
       facts: { line: integer, ...quantityErrorFields },
       message: ({ line, requested, available }) =>
         `Line ${line} has ${unitsText(available)} left to ship, not ${requested}.`,
@@ -184,13 +190,15 @@ export const api = featureApi({
     },
     "fulfillment-returned": {
       status: 409,
-      meaning: "Without this fulfillment, more units would have come back than were shipped.",
+      meaning:
+        "The fulfillment cannot be undone, because the order would then have more returned units than shipped ones.",
       message:
         'Returned units count against this fulfillment, so it cannot be undone. If they left in a parcel that is not recorded yet, record that one first, and try again. Otherwise record a return for the remaining units, with the "location" that has them, and "refundMinor": 0 if the buyer still gets them.',
     },
     "order-fulfilled": {
       status: 409,
-      meaning: "The order has shipped units, which come back only by a return.",
+      meaning:
+        "The order cannot be cancelled, because some of its units were shipped. Record their return first.",
       facts: { line: integer },
       message: ({ line }) =>
         `Line ${line} has shipped units, so the order cannot be cancelled. Return them first, or undo the fulfillment if they were never sent.`,
