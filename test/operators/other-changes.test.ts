@@ -77,7 +77,7 @@ for (const kind of ["copy", "restore"] as const)
 
 for (const action of ["restore-archive", "restore-log"])
   test(`after a snapshot was put back and has sold, ${action} revokes the key again`, async (t) => {
-    const { replaceKey, fork, startWarns, choose } = await setUp(t);
+    const { world, replaceKey, fork, startWarns, choose } = await setUp(t);
     await replaceKey();
     assert.equal(await startWarns(), true);
     await fork();
@@ -88,4 +88,7 @@ for (const action of ["restore-archive", "restore-log"])
     const names = unrevokedKeys(office).map(({ name }) => name);
     await office.close();
     assert.deepEqual(names, action === "restore-archive" ? ["new"] : []);
+    if (action !== "restore-archive") return;
+    const { text } = await runRecover(restored, world.archive);
+    assert.match(text, /runs from \S+ to \S+ The market descends from it.\s+Keeps 1 order.*is no ancestor/s);
   });

@@ -135,6 +135,9 @@ class Operator {
     const output = await this.#site.recover(untilMs, id);
     this.trace.push(`--choose ${id}`, output);
     assert.doesNotMatch(text + output, /empty (--data |data )?director/);
+    assert.doesNotMatch(text + output, /reach back|has a gap|cannot be counted:|\b0 (customer|key)-/);
+    assert.doesNotMatch(text, /cannot be undone.*cannot be undone/s);
+    assert.doesNotMatch(text, /To go back.*is no ancestor.*descends from it/s);
     const revived = state.orders.filter((order) => !this.#model.state.orders.includes(order));
     const dropped = this.#model.goTo(state);
     assert.match(offer, new RegExp(`Keeps ${state.orders.length} orders?\\. Loses ${dropped.length} order`));
@@ -146,7 +149,7 @@ class Operator {
 
   #assertListed(dropped: readonly Order[], output: string): void {
     const lines = dropped.map(({ number, totalMinor, reference }) => {
-      const payment = reference ? `payment "${reference}"` : "no payment reference";
+      const payment = reference ? `payment "${reference}"` : "payment reference erased";
       return `order ${number}: ${(totalMinor / 100).toFixed(2)} USD, ${payment}`;
     });
     assert.deepEqual(output.match(/order \d+: \d.*/g) ?? [], lines);

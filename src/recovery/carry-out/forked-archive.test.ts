@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { inspect } from "node:util";
 import { present } from "../../lib/assert.ts";
 import { prepareForRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { archiveLogTail, seedArchive } from "../../storage/archive/archive-stopped.ts";
@@ -72,7 +73,9 @@ test("a preview and its production each restore whole, and each is told the othe
   const { location, storage, shop, missing, restoredOrders } = await setUp(t);
   const preview = await (await shop.sell(1).copy().start()).sell(2).archive();
   await shop.sell(4).archive();
-  await assert.rejects(restoredOrders(location), /has 2 histories/);
+  await assert.rejects(restoredOrders(location), (error) =>
+    /has 2 histories.*bazaar archive remove/s.test(inspect(error)),
+  );
   const histories = await listHistoriesAt(location);
   assert.deepEqual(await Promise.all(histories.map((each) => restoredOrders(each.location))), [5, 7]);
   assert.deepEqual([await missing(shop), await missing(preview)], [[2], [4]]);

@@ -43,7 +43,7 @@ export async function decideStart(
   await (await import("../carry-out/record-start.ts")).recordStart(survey, location, say);
 }
 
-/** Says why a start would take no orders, or may be a mistake, if that is so. `up` is the command that starts it. */
+/** Says why a start would take no orders, or may be a mistake. Returns `undefined` if neither is so. `up` is the command to advise. */
 export async function explainStart(
   start: StartContext,
   cluster: OpenedCluster,
@@ -51,11 +51,12 @@ export async function explainStart(
 ): Promise<string | undefined> {
   const survey = await surveySources(start, { by: "status", cluster, say: () => {} });
   const { step, reason } = planRecovery(survey.facts);
-  if (reason && (step === "refuse" || reason === "no-majority" || (start.engineUrl && reason === "log-lost")))
+  const startsWithoutSelling = reason === "no-majority" || (start.engineUrl && reason === "log-lost");
+  if (reason && (step === "refuse" || startsWithoutSelling))
     return [...(await loadPlanText()).explainReason(survey, reason), recoverAdvice].join("\n");
   const restore = survey.findings.find(({ verdict }) => verdict.kind === "clear" && verdict.isNewerRestore);
   if (restore === undefined) return undefined;
-  return `${restore.location} has a newer restore of this market. If that replaces it, name the restored directory with --data, BAZAAR_DATA or bazaar.json.
+  return `${restore.location} has a newer restore of this market. If that replaces it, name the restored directory with --data, with BAZAAR_DATA, or in the file that you give to --config.
 To go on with this directory instead, stop the restored market, and run \`${up}\`, with its other flags as before.`;
 }
 
@@ -70,6 +71,7 @@ export async function askArchiveAsWitness(
   const cluster = { file: { ...file, replicas: [] }, secret };
   const survey = await surveySources(start, { by: "witness", cluster, isRunning: false, say: () => {} });
   const { reason = "no-market" } = planRecovery(survey.facts);
+  // The host was surveyed without replicas, so this reason means that nothing else is wrong.
   if (reason === "no-database") return undefined;
   const lines = (await loadPlanText()).explainReason(survey, reason);
   return ["the archive does not.", ...lines, recoverAdvice].join(" ").replaceAll(/\s+/g, " ").slice(0, -1);

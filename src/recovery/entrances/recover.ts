@@ -54,13 +54,16 @@ export async function recover(
 ): Promise<Outcome & { readonly facts: Facts; readonly plan: Plan }> {
   const [{ data, engineUrl: url }, { choose: id, log, say }] = [settings, request];
   if (!isBeingRestored(data)) prepareDirectory(data, "--data DIR");
+  // Only a restore needs the lock. A report or `continue` also works while a host runs in the directory.
   const isBesideHost = isDirectoryLocked(data) && !id?.startsWith("restore");
   const advice = "A restore needs a stopped market: run `bazaar down` on every host.";
   const lock = isBesideHost ? undefined : await lockDataDirectory(data, { advice });
   try {
     refuseIfSetAside(data, followSuccessors(data).directory);
     const cluster = readCluster(data, log) ?? (await readMarketOnEngine(url));
-    const start = cluster ? { ...settings, name: cluster.file.market.name } : await named(settings, request);
+    const start = cluster
+      ? { ...settings, name: cluster.file.market.name }
+      : await withMarketName(settings, request);
     const isRunning = url === undefined ? isBesideHost : undefined;
     const survey = await surveySources(start, { by: "recover", cluster, isRunning, say });
     const [{ facts }, plan] = [survey, planRecovery(survey.facts)];
@@ -71,7 +74,11 @@ export async function recover(
   }
 }
 
-async function named(start: StartContext, { chooseName, say }: RecoverRequest): Promise<StartContext> {
+/** Decides which market an empty data directory is meant for. */
+async function withMarketName(
+  start: StartContext,
+  { chooseName, say }: RecoverRequest,
+): Promise<StartContext> {
   const names = start.location === undefined ? [] : await listArchivedNames(start.location);
   const chosen = await chooseName(names);
   for (const line of otherMarketsNotice(names, chosen.name)) say(line);
@@ -80,7 +87,7 @@ async function named(start: StartContext, { chooseName, say }: RecoverRequest): 
 
 async function readMarketOnEngine(url: string | undefined): Promise<OpenedCluster | undefined> {
   if (url === undefined || (await readLogRecord(url)) === undefined) return undefined;
-  // The log of a `restore` has no market until its first start, which its directory may not have survived.
+  // `restore` creates the log, but only the first start registers the market. The directory may be lost in between.
   if (!(await hasMarket(url))) return undefined;
   const secret = process.env.BAZAAR_SECRET;
   if (secret) return { file: { ...(await readMarketToJoin(url, secret)), replicas: [] }, secret };
@@ -110,6 +117,7 @@ async function choose(id: string, plan: Plan, survey: Survey, request: RecoverRe
   if (data === undefined)
     return { text: "The choice is stored. Hosts start with their usual settings.\n", done: { choice: id } };
   const [secret, old] = [readSecret(data), survey.start.data];
+  // Such hosts rebuild their databases from the archive, so nobody needs the restored directory.
   const isDisposable =
     survey.start.joins && survey.start.autoRestores && secret === process.env.BAZAAR_SECRET;
   const lines = [

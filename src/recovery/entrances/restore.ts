@@ -117,7 +117,7 @@ async function createMarket(source: RestoreSource, flags: Flags, output: Restore
   const start = `restored to ${directory}; start it with \`bazaar up --data ${quoteForShell(flags.data)}${log}\`\n`;
   const settings = isStaging
     ? "This staging copy has no webhooks. Give it a --port of its own, and none of the original's --archive, --log and --join.\n"
-    : "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port, and name the new directory in BAZAAR_DATA or bazaar.json.\n";
+    : "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port, and name the new directory in BAZAAR_DATA, or in the file that you give to --config.\n";
   const join =
     log && "URL is the new address; --join URL works too. Other hosts join it with empty directories.\n";
   return start + join + settings;

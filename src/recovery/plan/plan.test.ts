@@ -290,15 +290,21 @@ test("a way back loses exactly the market's orders that it lacks, and changes no
         ? { ...each, exceeds: ["log", "x"], ...(untilMs && { atUntil }) }
         : { ...each, givenUpBy: { y: each } },
     ]);
-    const { otherChoices: [back] = [], ...start } = planRecovery({
+    const facts: Facts = {
       ...before,
       histories: [
         ...before.histories,
         { ...history("y", "clear"), isRelated: true, isUndecided: round % 4 < 2 },
       ],
       contents: Object.fromEntries(contents),
-    });
+    };
+    const { otherChoices: [back] = [], ...start } = planRecovery(facts);
     assert.deepEqual(start, planRecovery(before));
+    const { otherChoices = [] } = planRecovery({ ...facts, undo: ["refunds, y"] });
+    assert.ok(
+      !otherChoices.some(({ source, served }) => source === "y" || served === "y"),
+      "--undo hides it",
+    );
     if (start.reason === "missing-sales") {
       assert.equal(back?.source, undefined, "missing sales are decided on first");
       continue;

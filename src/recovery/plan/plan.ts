@@ -1,6 +1,9 @@
 /**
  * The plan: turns the survey's facts into what a start does, and into the operator's choices. Any history may be a test
  * copy's, and Bazaar cannot know. So each choice counts what it loses, and none is recommended.
+ *
+ * "The market" is the one in the local data, which is the disk and the log. A "way back" restores a related history that
+ * hinders no start. `recover --json` prints these types, so the names of their fields cannot change.
  */
 import { hash } from "node:crypto";
 
@@ -17,44 +20,47 @@ export interface Count extends Sales {
 
 /** What a source holds. A source is "disk", "log", or the location of an archived history. */
 export interface Contents extends Count {
-  /** For every counted source, the sales that it has in common with this one. */
+  /** `contents[A].shared[B]` counts the sales that A and B both have, which are those before their fork. */
   readonly shared: Readonly<Record<string, Sales>>;
-  /** For every counted source, the beginning of this one that it has either kept or given up on purpose. */
+  /** `contents[A].givenUpBy[B]` counts A's sales from the first one to the last that B has given up, including shared ones. */
   readonly givenUpBy?: Readonly<Record<string, Sales>>;
-  /** The related sources that lack a change of this one, such as a sale or a revocation, and have not given it up. */
+  /** `contents[A].exceeds` lists each related source B that lacks a change of A, and has not given that change up. */
   readonly exceeds?: readonly string[];
-  /** For a history that the market has left, how many changes of each kind in its feed the local market lacks. */
+  /** Whether the market descends from this history through restores. Absent if the local data could not be counted. */
+  readonly isAncestor?: boolean | undefined;
+  /** The number of this history's changes that the market lacks, by kind. Set if the history is `clear`, but not continued. */
   readonly lacked?: Readonly<Record<string, number>> | undefined;
-  /** Where an archived history ended when it was counted. */
+  /** An archived history's last log index at the time of counting. */
   readonly lastIndex?: number;
   /** What an archived history holds at `Facts.untilMs`, if it can be restored to that time. */
   readonly atUntil?:
     | (Sales & { readonly atMs: number; readonly position: number; readonly nextOrder: number })
     | undefined;
-  /** The time at which damage ends what can be restored. */
+  /** Set if the history is damaged: the last time that can be restored. It has nothing to do with `--until`. */
   readonly untilMs?: number | undefined;
 }
 
 export interface History {
   readonly id: string;
   readonly location: string;
-  /** Whether the log belongs to this history, or is closest to it. */
+  /** Whether this is the history in the market's own archive folder that agrees with the log up to the highest index. */
   readonly isOwn: boolean;
-  /** Whether the local data has all of it. */
+  /** Whether the history is `isOwn`, and the local data continues it without a fork or missing sales. */
   readonly isContinued?: boolean;
   /**
-   * - `clear`: the market has its sales, or has given them up.
-   * - `missing`: it has sales that the market lacks, and nobody has given them up.
-   * - `successor-ran`: it is a restore of this market, and has run since this one did.
+   * - `clear`: the market has the history's sales, or has given them up.
+   * - `missing`: the history has sales that the market lacks, and nobody has given them up.
+   * - `successor-ran`: the history is a restore of the market, and has run more recently than the market.
+   * - `unchecked`: the history could not be compared with the market.
    */
   readonly verdict: "clear" | "missing" | "successor-ran" | "unchecked";
-  /** The value of `--ignore-archived` that gives this history up. */
+  /** What `Choice.accepts` must contain to give up this history if it is disputed. It usually covers future sales too. */
   readonly accept: string;
-  /** Whether it has a common beginning with the local market. Only `recover` sets this and the following fields. */
+  /** Whether the history has a common beginning with the market. Only `recover` sets this and the following fields. */
   readonly isRelated?: boolean;
-  /** Whether it is `clear`, but has changes other than sales that the market lacks, and has not given up. */
+  /** Whether the history is `clear`, but has changes other than sales that the market lacks, and has not given up. */
   readonly isUndecided?: boolean;
-  /** For an undecided history, the values of `--ignore-archived` that give it up as far as it was compared. */
+  /** What `Choice.accepts` must contain to give up this history if it is undecided: its present end, as `ID@INDEX` for each of its ids. */
   readonly ends?: readonly string[];
 }
 
@@ -66,11 +72,12 @@ export interface Facts {
   readonly histories: readonly History[];
   /** By source. Only `recover` counts them, and it leaves out those that cannot be read. */
   readonly contents: Readonly<Record<string, Contents>>;
+  /** Whether `--join` was given. */
   readonly joins: boolean;
   /** False with `--join` but without `--create-on`. */
   readonly mayCreate: boolean;
   readonly autoRestores: boolean;
-  /** Whether too few replicas have the embedded log to elect a leader. A start does not ask. */
+  /** Whether too few replicas have the embedded log to elect a leader. The survey for `up` does not check this. */
   readonly lacksMajority?: boolean;
   /** The values of `recover --until` and `--undo`. */
   readonly untilMs?: number | undefined;
@@ -85,14 +92,18 @@ export interface Choice {
   readonly source?: string;
   /** Another source that served customers. The restore skips its numbers, and repeats its revocations and erasures. */
   readonly served?: string;
-  /** The related sources that are treated as test copies: nothing of that is done for them. */
+  /** The related sources that are treated as test copies: their erasures and revocations are not repeated. */
   readonly ignores?: readonly string[];
-  /** When going back to another history, the locations of all histories whose erasures and revocations are repeated. */
+  /** The opposite of `ignores`, set only on a way back: the histories whose erasures and revocations are repeated. */
   readonly protects?: readonly string[];
+  /** The value of `--until`: the time to restore to. */
   readonly untilMs?: number;
   readonly keeps: Count;
   readonly loses: Count;
-  /** Values of `--ignore-archived`. A restore has none: it gives up the other histories as far as they were counted. */
+  /**
+   * The histories that `continue` or `create` stores as given up, in the notation of `--ignore-archived`. Empty for a
+   * restore, which gives up all other histories as far as they were counted.
+   */
   readonly accepts: readonly string[];
 }
 
@@ -138,7 +149,7 @@ export const isOptional = ({ isOwn, verdict }: History): boolean => !isOwn && ve
 export const undecidedLocations = ({ histories }: Facts): readonly string[] =>
   histories.filter(({ isUndecided }) => isUndecided).map(({ location }) => location);
 
-/** The facts from which `Plan.choices` follow. What is optional must change neither their ids nor their counts. */
+/** Removes the contents of optional histories, which must change neither the ids nor the counts of `Plan.choices`. */
 export function withoutOptional(facts: Facts): Facts {
   const optional = facts.histories.filter(isOptional).map(({ location }) => location);
   const needed = Object.entries(facts.contents).filter(([source]) => !optional.includes(source));
@@ -149,10 +160,15 @@ export function withoutOptional(facts: Facts): Facts {
 const localSourceOf = ({ disk, contents }: Facts): "disk" | "log" =>
   disk === "ahead-of-log" || !contents.log ? "disk" : "log";
 
+/** Whether the operator has named the history in `--undo`, and so declared it a test copy's. */
+const isDeclaredTest = ({ id }: History, { undo = [] }: Facts): boolean =>
+  undo.flatMap((value) => value.split(",")).some((word) => word.trim() === id);
+
 export function planRecovery(facts: Facts): Plan {
   const [needed, isStopped] = [withoutOptional(facts), facts.log !== "running"];
   const plan = planStart(needed);
-  const choices = facts.untilMs === undefined ? plan.choices : isStopped ? offerEarlierTime(needed) : [];
+  const earlierTimes = isStopped ? offerEarlierTime(needed) : [];
+  const choices = facts.untilMs === undefined ? plan.choices : earlierTimes;
   const otherChoices = [...(isStopped ? offerWaysBack(facts) : []), ...offerToStay(facts, plan)];
   return { ...plan, choices, ...(otherChoices.length > 0 && { otherChoices }) };
 }
@@ -243,7 +259,7 @@ export function planKeptLog({ base, last, isTruncated, state }: KeptLogFacts): K
 const choiceId = (action: Choice["action"], ...terms: readonly unknown[]): string =>
   `${action}-${hash("sha256", JSON.stringify(terms)).slice(0, 8)}`;
 
-/** The id leaves the counts out, because a preview that still sells would outdate it at once. */
+/** The id leaves the counts out, because a test copy that still sells would outdate the id at once. */
 function offerWithoutRestore(facts: Facts, action: "continue" | "create"): Choice {
   const accepts = facts.histories.filter(isDisputed).map(({ accept }) => accept);
   const counts = countOutcome(facts, action === "continue" ? "log" : undefined);
@@ -251,18 +267,18 @@ function offerWithoutRestore(facts: Facts, action: "continue" | "create"): Choic
   return { id: choiceId(action, accepts), action, ...counts, accepts, ignores };
 }
 
+/** Offers each restorable source alone, and then once with each other source that may have served customers. */
 function offerRestores(facts: Facts): readonly Choice[] {
   if (facts.log === "running") return [];
   const sources = restorableSources(facts).filter((source) => source in facts.contents);
   const log = "log" in facts.contents && facts.disk !== "ahead-of-log" ? ["log"] : [];
   // A surviving replica may lag behind the market's own archive, which is no test copy.
-  const lags = facts.histories.some(
+  const logLags = facts.histories.some(
     ({ isOwn, location }) => isOwn && sourcesBeyond(facts, "log").includes(location),
   );
+  const alone = facts.lacksMajority && !logLags ? [...log, ...sources] : sources;
   return [
-    ...[...(facts.lacksMajority && !lags ? log : []), ...sources].map((source) =>
-      offerRestore(facts, source),
-    ),
+    ...alone.map((source) => offerRestore(facts, source)),
     ...[...log, ...sources].flatMap((source) =>
       sourcesBeyond(facts, source).map((served) => offerRestore(facts, source, served)),
     ),
@@ -271,19 +287,20 @@ function offerRestores(facts: Facts): readonly Choice[] {
 
 function offerRestore(facts: Facts, source: string, served?: string): Choice {
   const action = isLocal(source) ? (`restore-${source}` as const) : "restore-archive";
-  const [counts, read] = [countOutcome(facts, source), served === undefined ? [] : [served]];
+  const counts = countOutcome(facts, source);
+  const servedIfAny = served === undefined ? [] : [served];
   return {
-    id: choiceId(action, source, counts, ...read),
+    id: choiceId(action, source, counts, ...servedIfAny),
     action,
     ...(!isLocal(source) && { source }),
     ...(served !== undefined && { served }),
     ...counts,
     accepts: [],
-    ignores: sourcesBeyond(facts, source, ...read),
+    ignores: sourcesBeyond(facts, source, ...servedIfAny),
   };
 }
 
-/** The restores of `--until`. The local data may have later entries of the history, which are then dropped with it. */
+/** The restores of `--until`. The local data may have entries that are not archived yet, so it is given up as `served`. */
 export function offerEarlierTime(facts: Facts): readonly Choice[] {
   const { histories, contents, untilMs, undo } = facts;
   const local = localSourceOf(facts);
@@ -302,7 +319,7 @@ export function offerEarlierTime(facts: Facts): readonly Choice[] {
   });
 }
 
-/** Offers each related history that the market has left, whole or up to `--until`, in place of the present one. */
+/** Offers each related history that the market has left, whole or up to `--until`, in place of the present one. Ancestors come first. */
 export function offerWaysBack(facts: Facts): readonly Choice[] {
   const { histories, contents, untilMs, undo = [] } = facts;
   // A restore lists the orders of only one history, so those of a disputed one would vanish unlisted.
@@ -310,16 +327,16 @@ export function offerWaysBack(facts: Facts): readonly Choice[] {
   const related = histories.filter(({ isRelated }) => isRelated);
   const own = related.find(({ isContinued }) => isContinued)?.location ?? "";
   const served = [localSourceOf(facts), own].find((source) => source in contents);
-  const tests = undo.flatMap((value) => value.split(",")).map((word) => word.trim());
-  return related.flatMap(({ location: source, verdict, isContinued }) => {
-    const [then, ownThen] = [contents[source]?.atUntil, contents[own]?.atUntil];
-    const kept = untilMs === undefined ? contents[source] : then;
+  const real = related.filter((history) => history.location === own || !isDeclaredTest(history, facts));
+  const protects = real.map(({ location }) => location);
+  const rank = ({ location }: History): number => (contents[location]?.isAncestor ? 0 : 1);
+  const ancestorsFirst = real.toSorted((a, b) => rank(a) - rank(b));
+  return ancestorsFirst.flatMap(({ location: source, verdict, isContinued }) => {
+    const [state, ownState] = [contents[source]?.atUntil, contents[own]?.atUntil];
+    const kept = untilMs === undefined ? contents[source] : state;
     // A time before the fork is already offered as a time of the market's own history.
-    const isOwnTime = then !== undefined && then.atMs === ownThen?.atMs && then.position === ownThen.position;
-    if (verdict !== "clear" || isContinued || kept === undefined || isOwnTime) return [];
-    const protects = related
-      .filter(({ id, location }) => location === source || location === own || !tests.includes(id))
-      .map(({ location }) => location);
+    const isBeforeFork = state && state.atMs === ownState?.atMs && state.position === ownState.position;
+    if (verdict !== "clear" || isContinued || kept === undefined || isBeforeFork) return [];
     const counts = countWayBack(facts, source, kept);
     return {
       id: choiceId("restore-archive", source, served, protects.toSorted(), counts, untilMs, undo),
@@ -355,7 +372,9 @@ function offerToStay(facts: Facts, { reason, choices }: Plan): readonly Choice[]
   const ignores = undecidedLocations(facts);
   if (ignores.length === 0 || facts.untilMs !== undefined || reason === "log-lost") return [];
   const needed = withoutOptional(facts);
-  const restores = ignores
+  const restores = facts.histories
+    .filter((history) => history.isUndecided && !isDeclaredTest(history, facts))
+    .map(({ location }) => location)
     .filter((served) => facts.log !== "running" && "log" in facts.contents && served in facts.contents)
     .map((served) => offerRestore(needed, "log", served))
     .filter(({ id }) => !choices.some((offered) => offered.id === id));
@@ -369,25 +388,28 @@ function offerToStay(facts: Facts, { reason, choices }: Plan): readonly Choice[]
   ];
 }
 
-/** The sources with a change that none of `kept` has. What is only a part of the log or the disk is left out. */
+/** The sources with a change that none of `kept` has. A source that the log or the disk contains whole is left out. */
 function sourcesBeyond({ contents, histories, disk }: Facts, ...kept: readonly string[]): readonly string[] {
-  const isPart = (source: string): boolean =>
-    source === "disk"
-      ? disk === "intact" && "log" in contents
-      : Object.keys(contents).some(isLocal) &&
-        histories.some(({ location, isContinued }) => isContinued && location === source);
-  return Object.keys(contents).filter(
-    (source) => !isPart(source) && kept.every((each) => contents[source]?.exceeds?.includes(each)),
+  const counted = Object.keys(contents);
+  const isContained = (source: string): boolean => {
+    if (source === "disk") return disk === "intact" && "log" in contents;
+    return counted.some(isLocal) && histories.some((each) => each.isContinued && each.location === source);
+  };
+  return counted.filter(
+    (source) => !isContained(source) && kept.every((each) => contents[source]?.exceeds?.includes(each)),
   );
 }
 
 /** The disputed histories and, if the log cannot be continued, what else remains of the market. */
 function restorableSources(facts: Facts): readonly string[] {
-  const isAhead = facts.disk === "ahead-of-log" || facts.log === "absent";
-  const needsOwn = !canContinue(facts) && !(isAhead && "disk" in facts.contents);
-  const archived = facts.histories.filter((each) => isDisputed(each) || (needsOwn && each.isOwn));
-  const needsDisk = (isAhead || (needsOwn && !facts.contents.log)) && localSources(facts).includes("disk");
-  return [...(needsDisk ? ["disk"] : []), ...archived.map(({ location }) => location)];
+  const { disk, log, contents, histories } = facts;
+  const hasLogLostEntries = disk === "ahead-of-log" || log === "absent";
+  const isLogUnreadable = !canContinue(facts) && !("log" in contents);
+  const offersDisk = localSources(facts).includes("disk") && (hasLogLostEntries || isLogUnreadable);
+  const diskReplacesLog = hasLogLostEntries && "disk" in contents;
+  const offersOwnArchive = !canContinue(facts) && !diskReplacesLog;
+  const archived = histories.filter((each) => isDisputed(each) || (offersOwnArchive && each.isOwn));
+  return [...(offersDisk ? ["disk"] : []), ...archived.map(({ location }) => location)];
 }
 
 /** The sources other than the archive that hold a market. */
@@ -398,9 +420,9 @@ export function localSources({ disk, log }: Pick<Facts, "disk" | "log">): readon
 }
 
 /**
- * Counts what a market keeps and loses if it continues from `chosen`. Histories that have forked never meet again. So
- * a source adds the sales beyond the longest beginning that it shares with any source before it, or that `chosen` has
- * given up earlier.
+ * Counts what a market keeps and loses if it continues from `chosen`, or starts empty. A source's sale is not counted
+ * as lost if `chosen` has it, if `chosen` gave it up earlier, or if it was counted for another source. Forked histories
+ * never meet again, so each of these three groups is a prefix of the source's sales, and the longest covers the others.
  */
 function countOutcome(facts: Facts, chosen: string | undefined): Pick<Choice, "keeps" | "loses"> {
   const none = { orders: 0, others: 0, isExact: chosen === undefined };
@@ -412,9 +434,9 @@ function countOutcome(facts: Facts, chosen: string | undefined): Pick<Choice, "k
     const contents = facts.contents[source];
     loses.isExact &&= contents?.isExact === true;
     if (contents === undefined) continue;
-    const known = [contents.givenUpBy?.[chosen ?? ""], ...seen.map((each) => contents.shared[each])];
+    const prefixes = [contents.givenUpBy?.[chosen ?? ""], ...seen.map((each) => contents.shared[each])];
     for (const kind of ["orders", "others"] as const)
-      loses[kind] += contents[kind] - Math.max(0, ...known.map((sales) => sales?.[kind] ?? 0));
+      loses[kind] += contents[kind] - Math.max(0, ...prefixes.map((sales) => sales?.[kind] ?? 0));
     seen.push(source);
   }
   return { keeps: { orders: kept.orders, others: kept.others, isExact: true }, loses };

@@ -13,7 +13,7 @@ import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { grandTotal, refundedTotal } from "../../market/money/order-amounts.ts";
-import { currentReference, statedWay } from "../../market/money/order-payment.ts";
+import { currentDigest, currentReference, statedWay } from "../../market/money/order-payment.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { DroppedHistorySink } from "../carry-over/protecting-commands.ts";
@@ -27,14 +27,13 @@ function describeOrder(state: OrderState, definition: MarketDefinition): string 
   const decimals = marketDecimals(definition);
   const money = (minor: number): string =>
     `${(minor / 10 ** decimals).toFixed(decimals)} ${definition.currency}`;
-  const [{ order, cancellation }, reference, refunded] = [
-    state,
-    currentReference(state),
-    refundedTotal(state),
-  ];
+  const { order, cancellation } = state;
+  const [reference, refunded] = [currentReference(state), refundedTotal(state)];
+  // An erasure removes the reference, but keeps its digest.
+  const absence = currentDigest(state) === undefined ? "no payment reference" : "payment reference erased";
   const facts = [
     money(grandTotal(order)),
-    reference === undefined ? "no payment reference" : `payment ${JSON.stringify(reference)}`,
+    reference === undefined ? absence : `payment ${JSON.stringify(reference)}`,
     order.side === "sell" && "sold to the shop",
     order.details?.exchange && "an exchange",
     statedWay(state) === "unpaid" && "unpaid",

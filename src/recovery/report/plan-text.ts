@@ -16,7 +16,6 @@ import {
   type Choice,
   canContinue,
   type Facts,
-  type History,
   isDisputed,
   isLocal,
   localSources,
@@ -122,6 +121,7 @@ export function explainReason(
   }
 }
 
+/** The error with which `up` refuses to start. */
 export function refusalOf(survey: Survey, plan: Plan): CommandFailure {
   const [problem = "", ...advice] = explainReason(survey, present(plan.reason, "the reason to refuse"));
   const isFault = plan.reason === "unconfirmed" || survey.losses !== undefined;
@@ -167,22 +167,34 @@ const steps: Record<Plan["step"], string> = {
 const sourceName = (source: string): string =>
   ({ disk: "the database on this disk", log: "this market's own log" })[source] ?? source;
 
-function describeAction(choice: Choice, facts: Facts): readonly string[] {
-  const { contents, disk, log } = facts;
+/** Says when a history ran, and how it is related to the market, so that the operator can tell the ways back apart. */
+function describeHistory(location: string, { facts, summaries }: Survey): readonly string[] {
+  const { firstMs, lastMs } = summaries?.find((each) => each.location === location) ?? {};
+  const isAncestor = facts.contents[location]?.isAncestor;
+  const sentences = [
+    firstMs && lastMs && `Its archive runs from ${isoTime(firstMs)} to ${isoTime(lastMs)}.`,
+    isAncestor === true && "The market descends from it.",
+    isAncestor === false && "It is no ancestor of the market, and may be a test copy.",
+  ].filter(Boolean);
+  return sentences.length > 0 ? [sentences.join(" ")] : [];
+}
+
+function describeAction(choice: Choice, survey: Survey): readonly string[] {
+  const { contents, disk, log } = survey.facts;
   const [{ action, served }, source] = [choice, sourceOf(choice)];
   if (action === "create") return ["Create a new market."];
   if (action === "continue")
     return [
       `Continue from the log${disk === "no-database" && log === "embedded" ? ", with a rebuilt database" : ""}.`,
     ];
-  const { untilMs, atUntil } = contents[source] ?? {};
-  const restore = `Restore ${sourceName(source)}${untilMs === undefined ? "" : `, which is damaged after ${isoTime(untilMs)}`}`;
+  const { untilMs: damagedAfterMs, atUntil } = contents[source] ?? {};
+  const damage = damagedAfterMs === undefined ? "" : `, which is damaged after ${isoTime(damagedAfterMs)}`;
+  const restore = `Restore ${sourceName(source)}${damage}`;
   const time = atUntil ? `, as of ${isoTime(atUntil.atMs)} (position ${atUntil.position})` : "";
   if (choice.protects && served)
     return [
       `${restore}${time}, and give up the market's present history.`,
-      "Stock and prices become those of the restored history. The dropped orders are listed.",
-      "Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
+      ...describeHistory(source, survey),
     ];
   if (atUntil)
     return [
@@ -193,7 +205,7 @@ function describeAction(choice: Choice, facts: Facts): readonly string[] {
   return [
     `${restore}, and give up ${sourceName(served)}, which served customers.`,
     "Skips its positions and numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
-    ...(undecidedLocations(facts).includes(served)
+    ...(undecidedLocations(survey.facts).includes(served)
       ? ["Its changes of stock and prices are not repeated."]
       : []),
   ];
@@ -214,23 +226,32 @@ function countGivenUpEarlier(choice: Choice, facts: Facts): { revived: number; d
   };
 }
 
-/** Warns that a way back repeats the erasures of a third history, which may be a test copy's. */
-function describeProtected({ id, location }: History, { contents }: Facts): readonly string[] {
-  const lacked = contents[location]?.lacked;
-  const kinds = ["customer-erased", "key-changed"];
-  const counts = lacked ? kinds.map((kind) => `${lacked[kind] ?? 0} ${kind}`).join(", ") : "not counted";
+/** Says once what all ways back among `choices` do, and warns of erasures and revocations that may be a test copy's. */
+function explainWaysBack(choices: readonly Choice[], { histories, contents }: Facts): readonly string[] {
+  if (!choices.some(({ protects }) => protects)) return [];
+  const repeated = histories.flatMap(({ id, location, isContinued }) => {
+    const isRepeated = choices.some(
+      ({ source, protects }) => source !== location && protects?.includes(location),
+    );
+    const lacked = contents[location]?.lacked;
+    const counts = lacked
+      ? ["customer-erased", "key-changed"].flatMap((kind) => (lacked[kind] ? `${lacked[kind]} ${kind}` : []))
+      : ["not counted"];
+    return isRepeated && !isContinued && counts.length > 0 ? `  ${id}  ${counts.join(", ")}` : [];
+  });
+  const warning =
+    "The erasures and revocations of these histories are repeated too, which cannot be undone. If one was a test, run this command with --undo ID to get new choices:";
   return [
-    `Repeats the erasures and revocations of ${location} too (${counts}). That cannot be undone.`,
-    `If that history was a test, run this command with --undo ${id} to get new choices.`,
+    "If you give up the present history, stock and prices become those of the restored one, and the dropped orders are listed.",
+    "Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
+    ...(repeated.length > 0 ? [warning, ...repeated] : []),
   ];
 }
 
-function describeChoice(choice: Choice, facts: Facts): string {
+function describeChoice(choice: Choice, survey: Survey): string {
+  const { facts } = survey;
   const { action, keeps, loses, accepts, source, served, ignores = [], protects = [] } = choice;
   const { revived, dropped } = countGivenUpEarlier(choice, facts);
-  const alsoProtected = facts.histories.filter(
-    ({ location, isContinued }) => protects.includes(location) && location !== source && !isContinued,
-  );
   // A restore gives up every other history, so also the undecided ones that it does not read.
   const unread = action.startsWith("restore")
     ? undecidedLocations(facts).filter((each) => ![source, served, ...protects].includes(each))
@@ -246,12 +267,11 @@ function describeChoice(choice: Choice, facts: Facts): string {
       ? " Later sales of a copy that still runs are given up too."
       : "";
   return [
-    ...describeAction(choice, facts),
+    ...describeAction(choice, survey),
     ...[...new Set([...ignores, ...unread])].map(
       (other) =>
         `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
     ),
-    ...alsoProtected.flatMap((history) => describeProtected(history, facts)),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
       ? [`Does not count ${countWithNoun(dropped, "order")} that this history gave up earlier.`]
@@ -266,6 +286,7 @@ function describeChoice(choice: Choice, facts: Facts): string {
     .join("\n");
 }
 
+/** Says what a start would do now. */
 function describeOutlook({ facts, losses, start }: Survey, { step, reason }: Plan): string {
   if (start.isNameFromArchive)
     return `Until ${JSON.stringify(start.name)} is restored, a start without its market file does not look for it.`;
@@ -314,7 +335,8 @@ function listClearHistories({ facts, summaries = [], start }: Survey): readonly 
   ];
 }
 
-function describeOffer({ facts, start }: Survey, { choices, otherChoices = [] }: Plan): readonly string[] {
+function describeOffer(survey: Survey, { choices, otherChoices = [] }: Plan): readonly string[] {
+  const { facts, start } = survey;
   const all = [...choices, ...otherChoices];
   if (all.length === 0) return ["There is nothing to choose."];
   const undecided = undecidedLocations(facts);
@@ -323,7 +345,7 @@ function describeOffer({ facts, start }: Survey, { choices, otherChoices = [] }:
     ...(listed.length > 0 ? [heading] : []),
     ...listed
       .toSorted((a, b) => Number(a.action === "continue") - Number(b.action === "continue"))
-      .map((choice) => `  --choose ${choice.id}\n${describeChoice(choice, facts)}`),
+      .map((choice) => `  --choose ${choice.id}\n${describeChoice(choice, survey)}`),
   ];
   const lines = [
     ...section(
@@ -331,6 +353,7 @@ function describeOffer({ facts, start }: Survey, { choices, otherChoices = [] }:
       all.filter((choice) => !waysBack.includes(choice)),
     ),
     ...section("To go back to another history, repeat this command with its flag.", waysBack),
+    ...explainWaysBack(all, facts),
     "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers, unless the choice skips them.",
   ];
   if (!all.some(({ action }) => action.startsWith("restore"))) return lines;
@@ -344,6 +367,7 @@ function describeOffer({ facts, start }: Survey, { choices, otherChoices = [] }:
   return lines;
 }
 
+/** The output of `recover` without `--choose`: the sources, what a start would do, the other histories, and the choices. */
 export function reportText(survey: Survey, plan: Plan): string {
   const [{ reason }, { facts }] = [plan, survey];
   const holds = (source: "disk" | "log"): string =>
@@ -365,7 +389,8 @@ export function reportText(survey: Survey, plan: Plan): string {
     ...(reason ? explainReason(survey, reason, { skipsRecover: true }) : []),
     describeOutlook(survey, plan),
     ...describeUndecided(facts),
-    ...previews.map((choice) => describeChoice(choice, facts)),
+    ...previews.map((choice) => describeChoice(choice, survey)),
+    ...explainWaysBack(previews, facts),
     ...((reason || hasWayBack || previews.length > 0) && facts.log === "running"
       ? ["To be offered a restore, stop every host first."]
       : []),

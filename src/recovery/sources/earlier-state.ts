@@ -119,6 +119,7 @@ async function loadFromArchiveFolder(
   // Whether the market may continue without the archive's later entries is decided when it starts.
   const through = hasForked ? Math.max(sharedThrough, neededThrough) : Number.POSITIVE_INFINITY;
   const copies = listed.copies.filter(({ index }) => index <= through);
+  // Where histories have forked, the archived entries that the log no longer has must be known to be its own past.
   const isProven = hasUniqueTerms || sharedThrough >= neededThrough;
   if ((hasForked || histories.length > 1) && (!isProven || copies.length === 0))
     throw incompatibleSourceFailure(folder.location, data, "has log entries that the market's own log lacks");

@@ -9,7 +9,12 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { position } from "../../lib/units.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { positionAfterEntry } from "../../storage/archive/comparison/missing-sales.ts";
-import { lastArchivedIndex, restorableSpans } from "../../storage/archive/maintenance/inventory.ts";
+import {
+  lastArchivedIndex,
+  lastArchivedTimeMs,
+  listArchiveInventory,
+  restorableSpans,
+} from "../../storage/archive/maintenance/inventory.ts";
 import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/reading/irreversible.ts";
 import { replayInMemory } from "../../storage/archive/reading/market-summary.ts";
@@ -20,7 +25,7 @@ import {
   withNewestState,
   withScratchStore,
 } from "../../storage/archive/reading/newest-state.ts";
-import { areRelated } from "../../storage/archive/reading/related-histories.ts";
+import { areRelated, descendsFrom } from "../../storage/archive/reading/related-histories.ts";
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import {
@@ -55,7 +60,7 @@ type SaleMarks = Readonly<Record<Kind, MarkList>>;
 
 interface MarkedSource extends Pick<Contents, "untilMs" | "lastIndex" | "atUntil" | "lacked"> {
   readonly marks: SaleMarks;
-  /** By source, the beginning of this history that it has given up. */
+  /** For each other source, this history's marks up to the last change that the other source has given up. */
   readonly givenUp?: ReadonlyMap<string, SaleMarks>;
 }
 
@@ -86,6 +91,7 @@ export async function countContents(
   for (const source of sources)
     origins.set(source, await readSourceOrigin(source, survey).catch(() => undefined));
   const marked = new Map<string, MarkedSource>();
+  const restorableTimes: string[] = [];
   const read = async (source: string): Promise<MarkedSource> => {
     if (source === "disk") return await markDatabase(scratch, local.newest?.database);
     if (source === "log") {
@@ -95,8 +101,11 @@ export async function countContents(
     }
     const archive = await findArchivedMarket(source);
     const room = replayRoom(scratch);
+    for (const { fromMs, toMs } of restorableSpans(archive.inventory))
+      restorableTimes.push(`${source} reaches from ${isoTime(fromMs)} to ${isoTime(toMs)}.`);
+    const warn: Say = (line) => say(`${source}: ${line}`);
     const atUntil =
-      untilMs === undefined ? undefined : await countAtTime({ ...room, archive, untilMs, warn: say });
+      untilMs === undefined ? undefined : await countAtTime({ ...room, archive, untilMs, warn });
     const isLeft = archived.some(
       (each) => each.location === source && each.verdict === "clear" && !each.isContinued,
     );
@@ -105,19 +114,28 @@ export async function countContents(
     const compared: SourceOrigins = optional.includes(source) ? new Map() : origins;
     return { ...(await markHistory(source, archive, compared, scratch, localMarks)), atUntil };
   };
-  for (const source of origins.keys()) {
+  for (const [source, origin] of origins) {
+    if (origin === undefined && (await hasArchivedNothing(source, survey))) continue;
     say(`counting the orders: ${source}`);
     await read(source).then(
       (marks) => marked.set(source, marks),
-      ({ message }: Error) => say(`They cannot be counted: ${message}`),
+      ({ message }: Error) => say(`The orders of ${source} cannot be counted: ${message}`),
     );
   }
   if (untilMs !== undefined && ![...marked.values()].some(({ atUntil }) => atUntil))
     throw usageFailure(
       `No archived history of this market can be restored to ${isoTime(untilMs)}. No orders or stock were changed.`,
+      ...restorableTimes,
       "Check --until and --archive.",
     );
   return compareSources([...marked], origins);
+}
+
+/** Whether `source` is the market's own folder in a readable archive, and is empty, as before a restored market's first start. */
+async function hasArchivedNothing(source: string, { findings }: Survey): Promise<boolean> {
+  const objects = findings.find(({ of, location }) => of === "own" && location === source)?.objects;
+  const inventory = objects && (await listArchiveInventory(objects).catch(() => undefined));
+  return inventory?.copies.length === 0 && inventory.segments.length === 0;
 }
 
 /** A running market is offered no way back, so it is spared the replays that only those choices need. */
@@ -134,8 +152,8 @@ function compareSources(
     Object.fromEntries(marked.map(([name, source]) => [name, of(name, source)]));
   const givenUpBy = (name: string): SaleMarks[] =>
     marked.flatMap(([, { givenUp }]) => givenUp?.get(name) ?? []);
-  return bySource((own, { marks, givenUp: _, ...details }) => {
-    const origin = origins.get(own)?.origin;
+  return bySource((source, { marks, givenUp: _, ...details }) => {
+    const origin = origins.get(source)?.origin;
     const isRelated = (other: typeof origin): boolean => !!origin && !!other && areRelated(origin, other);
     const common = (kind: Kind, all: readonly SaleMarks[]): number =>
       Math.max(0, ...all.map((other) => marks[kind].commonPrefixLength(other[kind])));
@@ -143,20 +161,45 @@ function compareSources(
       orders: common("orders", all),
       others: common("others", all),
     });
+    const isDamaged = details.untilMs !== undefined;
     return {
-      ...{ ...countSales(marks), isExact: details.untilMs === undefined, ...details },
+      ...{ ...countSales(marks), isExact: !isDamaged, ...details },
+      isAncestor: isAncestor(source, new Map(marked), origins),
       shared: bySource((_, other) => commonSales([other.marks])),
       givenUpBy: bySource((name) => commonSales(givenUpBy(name))),
       exceeds: marked
-        .filter(([name]) => name !== own && isRelated(origins.get(name)?.origin))
+        .filter(([name]) => name !== source && isRelated(origins.get(name)?.origin))
         // Any change may lie beyond damage.
         .filter(
           ([name, other]) =>
-            details.untilMs !== undefined ||
-            common("changes", [other.marks, ...givenUpBy(name)]) < marks.changes.length,
+            isDamaged || common("changes", [other.marks, ...givenUpBy(name)]) < marks.changes.length,
         )
         .map(([name]) => name),
     };
+  });
+}
+
+/** Whether the local market descends from `source` through restores, or `undefined` if either could not be read. */
+function isAncestor(
+  source: string,
+  marked: ReadonlyMap<string, MarkedSource>,
+  origins: SourceOrigins,
+): boolean | undefined {
+  const local = [...marked.keys()].findLast(isLocal) ?? "";
+  const [candidate, market, localChanges] = [
+    origins.get(source),
+    origins.get(local),
+    marked.get(local)?.marks.changes,
+  ];
+  if (!candidate || !market || !localChanges) return undefined;
+  if (!descendsFrom(market.origin, candidate.origin)) return false;
+  // Copies of one market have the same origin. The ancestor shares the most changes, or else has given up the others.
+  const shared = (name: string): number =>
+    marked.get(name)?.marks.changes.commonPrefixLength(localChanges) ?? 0;
+  return [...origins].every(([name, copy]) => {
+    if (name === source || copy?.origin.cluster !== candidate.origin.cluster) return true;
+    const lead = shared(source) - shared(name);
+    return lead > 0 || (lead === 0 && candidate.givenUpThrough(copy) === 0);
   });
 }
 
@@ -168,12 +211,12 @@ const countSales = ({ orders, others }: SaleMarks): Sales => ({
 async function markSales(
   scratch: string,
   state: Parameters<typeof readChangesAfter>[0] | undefined,
-  untilMs?: number,
+  damagedAfterMs?: number,
 ): Promise<SaleMarks> {
   const newList = (): MarkList => new MarkList(join(scratch, "marks"));
   const marks: SaleMarks = { orders: newList(), others: newList(), changes: newList() };
   for await (const row of state ? readChangesAfter(state, position(0)) : []) {
-    if (row.at > (untilMs ?? row.at)) break;
+    if (row.at > (damagedAfterMs ?? row.at)) break;
     const mark = row.at * 1_000 + (row.position % 1_000);
     marks.changes.push(mark);
     for (const change of row.changes) {
@@ -188,7 +231,7 @@ const markDatabase = async (scratch: string, database: ReadOnlyView | undefined)
   marks: await markSales(scratch, database && { store: database, market: database }),
 });
 
-/** With `localMarks`, it also counts the changes that none of those sources has. */
+/** Replays an archived history. Given the `localMarks` of the disk and the log, it also counts the changes that both lack. */
 async function markHistory(
   location: string,
   archive: ArchivedMarket,
@@ -203,12 +246,12 @@ async function markHistory(
       const market = index && { position: position(await positionAfterEntry(archive, end, index)) };
       if (market) givenUp.set(name, await markSales(scratch, { store: end.store, market }));
     }
-    const damagedMs = end.problem === undefined ? undefined : end.atMs;
+    const damagedAfterMs = end.problem === undefined ? undefined : end.atMs;
     const lastIndex = lastArchivedIndex(archive.inventory);
-    const marks = await markSales(scratch, end, damagedMs);
+    const marks = await markSales(scratch, end, damagedAfterMs);
     const shared = localMarks.map(({ changes }) => changes.commonPrefixLength(marks.changes));
     const lacked = shared.length > 0 ? await countKinds(end, Math.max(...shared)) : undefined;
-    return { marks, untilMs: damagedMs, lastIndex, givenUp, lacked };
+    return { marks, untilMs: damagedAfterMs, lastIndex, givenUp, lacked };
   };
   const newest = archive.inventory.copies.at(-1);
   const small = newest && (await replayInMemory(archive, newest));
@@ -226,11 +269,15 @@ async function countKinds(end: NewestState, sharedRows: number): Promise<Content
   return counts;
 }
 
-/** Replays as the restore will, because the times of the changes may come from a wrong clock. */
+/**
+ * Counts a history at the time of `--until`, if it can be restored to that time. It replays as the restore will, because
+ * the times of the changes may come from a wrong clock.
+ */
 async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["atUntil"]> {
-  const spans = restorableSpans(restore.archive.inventory);
+  const [{ untilMs }, { inventory }] = [restore, restore.archive];
   try {
-    if (spans.every(({ toMs }) => toMs < restore.untilMs)) throw usageFailure("It ends before that time.");
+    if (restorableSpans(inventory).every(({ toMs }) => toMs < untilMs))
+      throw usageFailure(`The archive has a gap before ${isoTime(untilMs)}.`);
     const copy = await findStartingCopy(restore);
     return await withScratchStore(restore, async (store) => {
       const { market, atMs } = await replayToRestorePoint(restore, copy, store);
@@ -239,8 +286,10 @@ async function countAtTime(restore: ArchiveRestoreOptions): Promise<Contents["at
     });
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
-    const times = spans.map(({ fromMs, toMs }) => ` It reaches from ${isoTime(fromMs)} to ${isoTime(toMs)}.`);
-    restore.warn(error.message + times.join(""));
+    // Most histories ran at other times, which is no fault.
+    const ranThen =
+      inventory.copies.some(({ atMs }) => atMs <= untilMs) && untilMs <= lastArchivedTimeMs(inventory);
+    if (ranThen) restore.warn(error.message);
     return undefined;
   }
 }

@@ -78,7 +78,7 @@ export interface ComparisonFinding extends ComparedLocation {
 
 type ComparisonOutcome = Omit<ComparisonFinding, keyof ComparedLocation | "of">;
 
-/** The archived history that the local log belongs to or, if it `isForked`, is closest to. */
+/** The archived history that the local log belongs to or, if it `isForked`, agrees with up to the highest index. */
 type OwnHistory = MarketFolder & Pick<ComparisonFinding, "isForked">;
 
 const isLacked = ({ verdict }: ComparisonOutcome): boolean =>

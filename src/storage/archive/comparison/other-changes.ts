@@ -54,7 +54,7 @@ export function changeWarning({ location, verdict }: ComparedHistory): ArchiveWa
   return {
     title: "has changes that this market lacks",
     meaning: `${location} has changes other than sales. If this market's data was put back, its stock and prices may be outdated, revoked keys may work, and erased customers may be back.`,
-    advice: `${recoverAdvice} Give it this host's data directory. If that history was a test copy's, or has been removed, \`bazaar archive acknowledge\` is enough.`,
+    advice: `${recoverAdvice} Give it this host's data directory. You may skip that if the history was a test copy's, or has been removed.`,
     accepts: { id: verdict.lastChange, index: indexOfMark(verdict.lastChange) },
   };
 }

@@ -70,12 +70,16 @@ export async function findArchivedMarket(location: string): Promise<ArchivedMark
   const markets: MarketSummary[] = [];
   for (const folder of folders)
     markets.push(await summarizeMarket(folder, (await readCurrentMetadata(folder.objects))?.market));
-  const what = folders.some(({ timeline }) => timeline)
+  const hasForked = folders.some(({ timeline }) => timeline);
+  const removal =
+    "To delete the history of a stopped copy of the running market for good, run `bazaar archive remove FOLDER` on a host of that market.";
+  const what = hasForked
     ? "histories, because a market's data was copied or replaced by older data"
     : "markets, because every restore creates a new market";
   throw usageFailure(
     `${location} has ${markets.length} ${what}:\n${formatMarketList(markets)}`,
     "Give one of these folders instead of the whole archive. The most recently written is listed first, but it may be a trial: choose the market that served your customers.",
+    ...(hasForked ? [removal] : []),
   );
 }
 

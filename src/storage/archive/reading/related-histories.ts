@@ -63,11 +63,11 @@ export async function findRelatedHistories(
   for (const whole of folders.filter(({ id }) => id !== own.cluster))
     for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
       if (folder.id === except) continue;
-      const opened = await openIfRelated(folder, own, accepted[folder.id] ?? 0).catch(
-        unreadable(folder.location),
-      );
+      const acceptedIndex = accepted[folder.id] ?? 0;
+      const opened = await openIfRelated(folder, own, acceptedIndex).catch(unreadable(folder.location));
       if (folder.id === whole.id) related.push(...opened);
-      else if (opened.length > 0)
+      // Up to `acceptedIndex`, an earlier choice has either restored the history or given it up.
+      else if (opened.some(({ inventory }) => lastArchivedIndex(inventory) > acceptedIndex))
         warn(
           `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers, and lack its shipments and refunds. If it served your customers, compare its orders.`,
         );
@@ -116,6 +116,10 @@ export function lastCommonPosition(own: Ancestry, other: Ancestry): number | und
 /** Whether two histories have a common beginning, because they are copies or restores of one market. */
 export const areRelated = (a: Ancestry, b: Ancestry): boolean =>
   a.cluster === b.cluster || lastCommonPosition(a, b) !== undefined;
+
+/** Whether one or more restores lead from the market `earlier` to the market `later`. */
+export const descendsFrom = (later: Ancestry, earlier: Ancestry): boolean =>
+  lastCommonPosition(later, earlier) !== undefined && unsharedRestorations(earlier, later).length === 0;
 
 const unsharedRestorations = (of: Ancestry, other: Ancestry): readonly Restoration[] =>
   of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
