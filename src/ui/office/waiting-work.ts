@@ -3,13 +3,14 @@ import { useEffect, useRef } from "preact/hooks";
 import { useAsyncData } from "../shared/market-data.ts";
 import { type Reply, type Scope, useOffice, withQuery } from "./office.ts";
 
-const refreshMsMin = 60_000;
+/** The pause after a search, as a multiple of its duration, and at most. */
+const pause = { factor: 20, msMax: 60_000 } as const;
 /** A page of a list can be empty although older rows follow. */
 const pagesMax = 20;
 
 /**
  * Whether a list has a row. It is read again after a change or a navigation. Finding no row can mean a long search, so
- * that is repeated at most once a minute.
+ * that is repeated only after a pause.
  */
 function useHasRow(
   place: string,
@@ -17,12 +18,13 @@ function useHasRow(
   pathOf: (next: Reply<unknown>["next"]) => string,
 ): boolean {
   const { request, may, changes } = useOffice();
-  const last = useRef({ at: 0, place, changes });
+  const last = useRef({ at: 0, pauseMs: 0, place, changes });
   const { data: hasRow = false, reload } = useAsyncData("", async () => {
-    last.current = { at: Date.now(), place, changes };
+    last.current = { ...last.current, at: Date.now(), place, changes };
     if (!may(...scopes)) return false;
     for (let pages = 1, path = pathOf(undefined); ; pages++) {
       const { data, next } = await request<readonly unknown[]>("GET", path);
+      last.current.pauseMs = Math.min(pause.factor * (Date.now() - last.current.at), pause.msMax);
       if (data.length > 0 || next === undefined || pages === pagesMax) return data.length > 0;
       path = pathOf(next);
     }
@@ -30,7 +32,8 @@ function useHasRow(
   useEffect(() => {
     const hasChanged = changes !== last.current.changes;
     if (!hasChanged && place === last.current.place) return;
-    const timer = setTimeout(reload, hasChanged && hasRow ? 0 : last.current.at + refreshMsMin - Date.now());
+    const { at, pauseMs } = last.current;
+    const timer = setTimeout(reload, hasChanged && hasRow ? 0 : at + pauseMs - Date.now());
     return () => clearTimeout(timer);
   }, [place, changes]);
   return hasRow;

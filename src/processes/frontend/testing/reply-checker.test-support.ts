@@ -1,6 +1,6 @@
 /**
- * Checks replies against the published OpenAPI document. Handlers write their JSON as text, so nothing else ties a reply
- * to its route's schema. The check is stricter than the document: it also rejects undeclared fields, and an error
+ * Checks replies against the published OpenAPI document. The compiler checks only some replies
+ * against their schemas. The check is stricter than the document: it also rejects undeclared fields, and an error
  * whose reason the route does not list.
  */
 import assert from "node:assert/strict";
