@@ -6,6 +6,7 @@
 /** Maps each topic's title to the first path segments of its routes. */
 const pathSegmentsByTopic: Readonly<Record<string, readonly string[]>> = {
   Orders: ["orders", "customers"],
+  Purchases: ["purchases"],
   Shipping: ["to-ship"],
   Holds: ["holds"],
   "Items and stock": ["{items}", "item-defaults", "product-groups", "locations", "transfers", "live"],

@@ -114,6 +114,8 @@ export function renderMarkdown(markdown: string, { isPage, picture }: LinkResolv
     // After an inline tag such as `<code>`, Marked assumes that the text is already escaped, and would output it raw.
     // Escape it here.
     text: (token) => "escaped" in token && token.escaped === true && escapeHtml(token.text),
+    // Browsers may break a line after a flag's hyphens. A flag of up to 24 characters fits on any phone's line unbroken.
+    codespan: ({ text }) => /^--.{1,22}$/.test(text) && `<code class="flag">${escapeHtml(text)}</code>`,
     // `tabindex` makes a code block focusable, so that it can be scrolled sideways by keyboard.
     code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
     table(token) {
