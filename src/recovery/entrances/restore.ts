@@ -53,18 +53,26 @@ async function checkSource(path: string, flags: Flags, output: RestoreOutput): P
     flags,
     output,
   );
-  await source.check().finally(source.close);
+  try {
+    await source.check();
+  } finally {
+    await source.close?.();
+  }
   return "";
 }
 
 async function restoreSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
   const source = await openSource(path, flags, output);
-  const advice = await createMarket(source, flags, output).finally(source.close);
-  if (!isArchiveLocation(path))
-    output.say(
-      `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/erasure.md).`,
-    );
-  return advice;
+  try {
+    const advice = await createMarket(source, flags, output);
+    if (!isArchiveLocation(path))
+      output.say(
+        `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/erasure.md).`,
+      );
+    return advice;
+  } finally {
+    await source.close?.();
+  }
 }
 
 async function restoreKeepingLog(path: string, flags: Flags, output: RestoreOutput): Promise<string> {

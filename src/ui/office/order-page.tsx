@@ -158,7 +158,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
     // Only remedies need the other orders of the purchase.
     const numbers = adviceFor(purchase, money) ? purchase.orders : [];
     const orders = await Promise.all(
-      numbers.map((number) => (number === order.number ? order : read(number))),
+      numbers.map(async (number) => (number === order.number ? order : await read(number))),
     );
     return { order, purchase, orders };
   };
