@@ -53,7 +53,7 @@ function pasteExample(copy: string): void {
     "notes",
   );
   edit("src/app/policies.ts", "", /found: \[]/, '"add-note": [],');
-  edit("src/api/routes/index.ts", 'import { api as notes } from "./notes/api.ts";', /^];/m, "notes");
+  edit("src/api/routes/index.ts", 'import { api as notes } from "./notes/api.ts";', /^] /m, "notes");
 }
 
 test("the examples belong to a version of the rules that is not released yet", () => {
