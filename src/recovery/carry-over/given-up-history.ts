@@ -45,8 +45,8 @@ export interface HistoryReadOptions extends ScratchOptions {
   readonly undo?: ReadonlySet<string>;
   /**
    * The histories that served customers earlier, besides the source and `served`. Present, though perhaps empty, only
-   * if the choice is one of `Plan.otherChoices`. Such a restore also erases customers by name (erasures.ts), and gives up
-   * what `served` had given up.
+   * on a way back, or if `served` is an undecided history (plan.ts). Such a restore also erases customers by name
+   * (erasures.ts), and gives up what `served` had given up.
    */
   readonly servedEarlier?: readonly EarlierHistory[] | undefined;
   readonly dropped?: DroppedHistorySink;
@@ -79,8 +79,8 @@ export interface GivenUpHistory extends DroppedShipping, Protections {
   readonly changes: readonly LaterChange[];
   readonly payments: readonly DroppedPayment[];
   /**
-   * The original log positions of the changes that the operator chose not to carry over. They are left out even if an
-   * earlier restore has already carried them over.
+   * The original log positions of a related market's changes that the operator has rejected, with `--undo ID` or by giving
+   * them up earlier. They are left out even if an earlier restore has carried them over to another given-up history.
    */
   readonly leftOut?: readonly number[];
   /** Whether this history made the change at this position after the fork. The restored state may have another one there. */

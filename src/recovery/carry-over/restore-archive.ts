@@ -176,7 +176,8 @@ function withoutKnownChanges(
   const carried = maxPerKey(restorations.map(({ carriedThrough = {} }) => carriedThrough));
   const leftOut = new Set(histories.flatMap((history) => history.leftOut ?? []));
   return histories.map(({ changes, parcels, payments, ...history }) => {
-    // After a fork, the restored market has other changes at the same positions. There, only `carried` proves a change known.
+    // If `served` has forked from the restored state, the two may have different changes at the same later positions.
+    // There, only `carried` proves a change known.
     const isDue = ({ origin }: { readonly origin: number }): boolean =>
       !rangesContain(history.isAfterFork?.(origin) ? carried : known, origin) && !leftOut.has(origin);
     return {
@@ -190,7 +191,7 @@ function withoutKnownChanges(
 
 /**
  * Carries over shipments, refunds and other order changes from the given-up histories to the restored market. Skips
- * whatever the operator listed in `undo`.
+ * the kinds of change and the orders that `undo` lists. Its market ids have already taken effect through `leftOut`.
  */
 async function carryOverHistories(
   restored: ReplayedMarket,
@@ -238,20 +239,22 @@ async function readGivenUpHistories(
 ) {
   const { archive, untilMs, related = [], served, servedEarlier, isTemporary } = restore;
   const { cluster, restorations } = copy.backup.origin;
-  // On a way back, what `served` had given up stays given up. Otherwise those histories would refuse the next start.
+  // open-choice.ts sets `servedEarlier` only on a way back, or if `served` is an undecided history. What `served` had
+  // given up then stays given up. Otherwise those histories would refuse the next start.
   const inherited = served && servedEarlier ? served.restorations.map((each) => each.accepted ?? {}) : [];
   const accepted = {
     ...maxPerKey([restore.accepted ?? {}, ...inherited]),
     [archive.timeline?.id ?? cluster]: isTemporary ? 0 : lastArchivedIndex(archive.inventory),
     ...(served?.archived && { [served.archived.id]: served.archived.lastIndex }),
   };
-  // Only one history's dropped orders are listed: those of `served`, or else the source's.
+  // `dropped` and `onNewest` write the files of dropped orders, which describe one history: `served`, or else the source.
   const { dropped: _, onNewest: _onNewest, ...unlisted } = restore;
   const source = { ...archive, restorations, continuesSource: true };
   // The source's tail is its part after the restore point. If `served` continues the source, it includes that tail.
   const readsTail = untilMs !== untilNewest && !served?.continuesSource;
   const tail = readsTail ? await readServedHistory(served ? unlisted : restore, moment, source) : undefined;
   const servedLast = served && (await readServedHistory(restore, moment, served));
+  // The shipments of these histories are carried over only if they are also in `related`, which omits forked folders.
   const earlier: Protections[] = [];
   for (const history of servedEarlier ?? []) earlier.push(await readEarlierHistory(restore, moment, history));
   const read: (GivenUpHistory | undefined)[] = [tail, servedLast].filter((history) => history !== undefined);
@@ -268,6 +271,7 @@ async function readGivenUpHistories(
   return {
     histories: read.filter((history) => history !== undefined),
     access: mergeAccessCommands(tail, servedLast, earlier, restore.warn),
+    // `tail` has not forked, so its `commands` repeat its erasures without a search by name.
     erasures: [servedLast, ...earlier].flatMap((history) => history?.erasures ?? []),
     accepted,
     isComplete: read.every(wasReadToEnd),
