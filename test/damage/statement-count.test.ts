@@ -2,15 +2,18 @@
  * The driver frees no prepared statement during synchronous work (cached-statement.ts). So the number of statements that a
  * job prepares must not depend on the length of the history.
  */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import Database from "better-sqlite3";
+import { position } from "../../src/lib/units.ts";
 import { openForReading } from "../../src/storage/sqlite/file/database.ts";
+import { openReadOnlyView } from "../../src/storage/sqlite/read-only-view.ts";
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { recordedHistories, replayInto } from "./recorded-histories.test-support.ts";
 
-test("writes and scrubs prepare no more statements as the history grows", (context) => {
+test("writes, scrubs and pages of the feed prepare no more statements as the history grows", async (context) => {
   const scratch = new Scratch();
   scratch.begin();
   context.after(() => scratch.end());
@@ -42,5 +45,14 @@ test("writes and scrubs prepare no more statements as the history grows", (conte
     [],
   );
   assert.deepEqual(repeatedBy(scrubFile), young);
+
+  const view = openReadOnlyView(scratch.dir) ?? assert.fail("the database has no state");
+  const readPage = () => view.changes({ after: position(0), through: view.position, limit: 1_000 });
+  await readPage();
+  const countStatements = () => spies.map((spy) => spy.callCount());
+  const afterFirstPage = countStatements();
+  await readPage();
+  assert.deepEqual(countStatements(), afterFirstPage);
+  view.close();
   database.close();
 });

@@ -105,6 +105,8 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
       "SELECT at FROM journal WHERE position = +? UNION SELECT at FROM cancellations WHERE position = +?";
     return selectValue(database, select, wanted, wanted) as number | undefined;
   };
+  // Prepared only once, because no statement is freed until the caller yields to the event loop.
+  let readChanges: ReturnType<typeof prepareChangeQuery> | undefined;
   return {
     index: logIndex(state.log_index),
     term: term(state.log_term),
@@ -119,7 +121,10 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     orders: (through) => ordersUpToPosition(database, nextOrder, through < position ? through : position),
     orderFrom,
     timeAt,
-    changes: async (filter) => prepareChangeQuery(database, prepareOrderQueries(database).byNumber)(filter),
+    changes: async (filter) => {
+      readChanges ??= prepareChangeQuery(database, prepareOrderQueries(database).byNumber);
+      return readChanges(filter);
+    },
     close: () => database.close(),
   };
 }
