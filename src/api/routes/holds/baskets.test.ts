@@ -103,8 +103,9 @@ describe("holds with several lines (baskets)", { concurrency: true }, () => {
     await refused("hold-changed", `PATCH /holds/${id}`, { ...bodyWithLines({ FishCo: 5 }), version: 1 });
     for (const body of [{}, { version: 1 }, { totalMinor: 10 * totalMinor }, { version: 2, totalMinor }])
       assert.equal((await refused("hold-changed", `POST /holds/${id}/confirm`, body)).version, 2);
+    const before = world.market.position;
     await ok(`POST /holds/${id}/confirm`, { version: 2, totalMinor: 10 * totalMinor });
-    const changes = await ok(`GET /changes?after=${world.market.position - 1}`);
+    const changes = await ok(`GET /changes?after=${before}`);
     assert.equal(changes.find(({ kind }: { kind: string }) => kind === "order-placed").order.hold, id);
   });
 

@@ -126,7 +126,7 @@ describe("stock at several locations", { concurrency: true }, () => {
     const { ok, world } = await startShopWithLocations(t);
     await ok("POST /orders", bodyWithLines({ Shoe: 6 }));
     const exported = async (table: string) => (await fetch(`${world.url}/${table}?format=csv`)).text();
-    assert.match(await exported("orders"), /,from\r\n.*,"north: 3, south: 3"\r\n$/);
+    assert.match(await exported("orders"), /,from,unpaid\r\n.*,"north: 3, south: 3",0\r\n$/);
     assert.match(
       await exported("changes"),
       /,location,aside\r\n.*order-placed,11,Shoe,,-3,[^\r]*,south,\r\n$/s,
