@@ -106,6 +106,7 @@ const cases: Record<string, readonly Case[]> = {
     ["receive", "SKU,Qty,UOM / M,2,Case of 12", "units=confirm", { quantity: "Qty" }],
     ["count", "SKU,Qty,UOM / M,2,Box", "M 2", { units: "confirm" }],
     ["receive", "SKU,Qty,Status / M,2,Shipped / C,4,Backordered", "units=confirm"],
+    ["receive", "SKU,Qty,Unit,UOM / M,2,,Crate", "units=confirm"],
     ["receive", "SKU,Qty,Notes / M,6,2 damaged", "units=confirm"],
     ["receive", "SKU,Qty / M,2 / Backordered items / SKU,Qty / C,4", "units=confirm"],
     ["receive", "SKU,Qty,UOM,Status / C,0,Case,Backordered / M,2,EA, / ,,,Rest to follow", "C 0; M 2"],

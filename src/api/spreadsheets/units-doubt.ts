@@ -28,7 +28,7 @@ export async function unitsDoubt(
   const { omittedLines, ...whole } = header;
   const { headings, columns } = header;
   const taken = new Set([...places, ...columns.values()]);
-  const unit = headings.findIndex((heading, i) => isUnitHeading(heading) && !places.includes(i));
+  const units = new Set(headings.flatMap((one, i) => (isUnitHeading(one) && !places.includes(i) ? i : [])));
   // Beside `Qty Received`, a status is about the rest of the order.
   const readsStatus = job === "receive" && !places.some((i) => saysDelivered(headings[i] ?? ""));
   const found: Partial<Record<keyof typeof advice, string>> = {};
@@ -47,8 +47,8 @@ export async function unitsDoubt(
         found.hidden ??= `The units in the hidden line ${hidden.get(stock)} would be lost, because the item's visible rows replace all of its bins.`;
     }
     if (!hasUnits || omittedLines?.has(line)) return;
-    const pack = cells[unit] ?? "";
-    if (saysPacks(pack)) found.packs ??= `Line ${line} has the unit ${listHeadings([pack])}.`;
+    const pack = cells.find((cell, i) => units.has(i) && saysPacks(cell));
+    if (pack) found.packs ??= `Line ${line} has the unit ${listHeadings([pack])}.`;
     const status = section ?? cells.find((cell, i) => readsStatus && !taken.has(i) && saysUndelivered(cell));
     if (job === "receive" && status)
       found.undelivered ??= `Line ${line} is listed as ${listHeadings([status])}.`;

@@ -83,7 +83,7 @@ export const isSiteHeading = consistingOf(
 export const isPlaceHeading: HeadingTest = (heading) => isBinHeading(heading) || isSiteHeading(heading);
 
 const packWords =
-  "cartons?|ctns?|cases?|cs|box(?:es)?|bx|packs?|pk|pallets?|dozens?|do?z|kartons?|paletten?|colis|cajas?";
+  "cartons?|ctns?|cases?|cs|box(?:es)?|bx|pack(?:et|age)?s?|pk[gt]?s?|crates?|pallets?|dozens?|do?z|kartons?|paletten?|colis|cajas?";
 export const saysPacks = containing(`\\d*(?:${packWords})\\d*`);
 export const isUnitHeading = consistingOf(
   "(?:order|purchase)?(?:units?|uo?m)|unitofmeasure|(?:mengen)?einheit|me|unité|unidad|unità|eenheid",
