@@ -176,8 +176,8 @@ export function describeCoherence({
   const change = percent(buy.cached, buy.uncached);
   const result =
     buy.cached.client > buy.uncached.client
-      ? `took ${change} longer with coherent caches than without`
-      : `took no longer with coherent caches than without (${change})`;
+      ? `took ${change} longer with a cache to invalidate than without one`
+      : `took no longer with a cache to invalidate than without one (${change})`;
   const ms = (time: number | undefined): string => (time === undefined ? "–" : `${formatNumber(time)} ms`);
   const buyRows = (
     system: string,
@@ -192,7 +192,7 @@ export function describeCoherence({
   return {
     id: "coherence",
     title: "What coherent caches cost",
-    finding: `For the client, a buy ${result}. Published: ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Published: ${ms(publishedPygmyTimes.firstRead.search)} and ${ms(publishedHit.search)}.`,
+    finding: `A purchase ${result}. In Pygmy's report, it took ${percent(buyWithInvalidation, buyWithoutInvalidation)} longer. The first search after a buy took ${ms(firstRead.search)}, and a cached one ${ms(hit.search)}. Pygmy's authors measured ${ms(publishedPygmyTimes.firstRead.search)} and ${ms(publishedHit.search)}.`,
     reading:
       "In the first plots, compare the two bars of each tier: the difference is what it costs to keep the caches correct. The other plots show what a reader pays who comes right after a buy. Each plot has a scale of its own.",
     method: `${formatNumber(buys)} buys of one item in each of two markets, one with a cache and one without, in turns of ${buysBeforeSwitchingMarket}. Before each buy the item is read, so that it is in the cache and has to be removed. Bazaar confirms a buy only after every cache has dropped the item, so that no later read is stale. Right after that, the leader sends the new stock of the item to the caches, so the next look-up is often answered by the cache again; a search has to ask a catalog. The tiers are measured as in the section above.`,
