@@ -229,7 +229,7 @@ function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
       "Every change",
       (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
     ),
-    "A change's `kind` determines which further fields it has, as the next table shows. Later versions of Bazaar may add kinds. A `change-carried` repeats an earlier change in its field `original`, whose nested objects have the same fields as in that earlier change.",
+    "A change's `kind` determines which further fields it has, as the next table shows. Later versions of Bazaar may add kinds. A `change-carried` says that a change from before a restore, such as a refund, was copied into the restored market. Its field `original` contains that change.",
     markdownTable(
       ["kind", "fields"],
       [...kindsByFields].map(([fields, kinds]) => [

@@ -23,14 +23,14 @@ const withoutParents = ([name = "", ...cells]: Row): Row => [
   ...cells,
 ];
 
-const inSameTable = "in the table above, by the row whose name ends in the same word";
+const inSameTable = "in the table above (look for the word after a name's last dot)";
 
 /** Completes a sentence such as "The body has the field" with `names`, and says where they are described. */
 function describeShared(start: string, names: readonly string[], source: string): string {
   const list = new Intl.ListFormat("en-GB").format(names);
   return names.length === 1
     ? `${start} ${list}, which is described ${source}.`
-    : `${start}s ${list}, each of which is described ${source}.`;
+    : `${start}s ${list}, which are described ${source}.`;
 }
 
 /** For each field name, its most frequent row, if that occurs at least `times` times. */

@@ -56,7 +56,7 @@ export class BazaarClient {
 
   /**
    * Find the URL path of the market's items, such as `items` or `stocks`. A caller who may not read `/cluster` gets
-   * `-/items`. The client asks the market only once.
+   * `-/items`, an alias that works whatever the market calls its items. The client asks the market only once.
    */
   resource(): Promise<string> {
     return this.#itemPath.find();
@@ -735,8 +735,8 @@ export class BazaarClient {
 
   /**
    * Follow the change feed, including future changes, so the iteration never ends by itself. It throws if a page cannot
-   * be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`; this also
-   * skips any other changes at the same position. See `GET /changes`.
+   * be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`. Several
+   * changes can share a position, so handle them all before you save that position. See `GET /changes`.
    */
   async *eachChange(filter: Omit<T.ChangeFilter, "wait"> = {}): AsyncGenerator<T.Change, never, undefined> {
     let { after = 0 } = filter;
@@ -780,7 +780,7 @@ export class BazaarClient {
   }
 
   /**
-   * Give up one of a webhook's `failing` changes, so that the changes that wait for it are sent.
+   * Give up one of a webhook's `failing` changes, so that the changes queued behind it are sent.
    * See `POST /webhooks/{id}/skip`.
    */
   async skipDelivery(id: number, change: string, key = this.#api.newKey()): Promise<T.WebhookResult> {

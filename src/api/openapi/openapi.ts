@@ -34,11 +34,11 @@ export interface DescribedMarket {
 const replyHeaderDescriptions = {
   "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
   "Bazaar-Position": "The log position of the state that the answer shows.",
-  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
+  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. Cached replies are equally up to date.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, which expires at most a second after a reply with status 200. The issued key of a batch stays valid if one of its orders got a 503 or 504.",
+    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, which expires at most a second after a reply with status 200. If an order in a batch got status 503 or 504, the issued key stays valid, so that you can repeat the batch.",
   "Idempotent-Replayed":
-    "It is `true` if the reply is the stored answer to an earlier attempt at this request. Either your client or the front-end has repeated the request.",
+    "It is `true` if the reply is the stored answer to an earlier attempt at this request. This can happen even if you sent the request only once, because the front-end retries too.",
   Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
   "X-Request-Id":
     "The id that you sent in this header, which error replies repeat too. If you sent none and the market runs with `--access-log`, Bazaar generates an id.",
@@ -181,7 +181,7 @@ function describeAccessRule({ keys, buyers, strangers }: AccessRule): string {
   const buyer = buyers
     ? ` A buyer's token is accepted too${keys === "any" ? "" : ", but only for that buyer's own data"}.`
     : "";
-  return `You can send this request with ${scopes}.${buyer}${anonymousAccessTexts[strangers]}`;
+  return `Send this request with ${scopes}.${buyer}${anonymousAccessTexts[strangers]}`;
 }
 
 function describeOperation(route: Route<never>, path: string, errors: Fields): Fields {
@@ -223,7 +223,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "The change in held or sold units that lie at a different location from the one where they were reserved. If you compute a location's `onHand` from its movements, add this number too.",
+          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside`.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

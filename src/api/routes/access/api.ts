@@ -58,7 +58,7 @@ const accessFields = {
     "Requests per second that a front-end accepts from all strangers at one address.",
   ),
   unitsPerBuyer: accessLimitField("Units that a buyer can hold at once."),
-  secondsPerItem: accessLimitField("How long a buyer can keep an item through repeated holds."),
+  secondsPerItem: accessLimitField("How long a buyer may hold an item, summed over successive holds."),
 };
 const hideSalesFigures = describe(
   "If true, strangers and buyers are not told how much was sold (docs/access.md).",

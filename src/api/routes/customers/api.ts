@@ -81,7 +81,7 @@ export const api = featureApi({
   routes: [
     route("POST /customers/forget", {
       summary:
-        "Erase a customer's name and references from everything that has them, and end their offers from waiting lists. If the reply has `next`, send the request again with that value as `after`.",
+        "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/erasure.md). If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
       allow: allowOperators(),
       since: 4,
       body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),
@@ -116,7 +116,7 @@ export const api = featureApi({
     "customer-erased": {
       orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
       changes: describe(
-        "The positions of earlier changes of holds, from which the customer's name was erased.",
+        "The positions of the feed's earlier changes that showed the customer's holds. Those changes no longer name the customer.",
         array(integer),
       ),
     },

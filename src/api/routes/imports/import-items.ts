@@ -96,7 +96,7 @@ export const importOptions = {
     queryBoolean,
   ),
   similar: parameter(
-    "For rows that look like existing items with corrected titles: `warn` adds them with a warning, `ask` refuses the file, `same` treats them as the existing items, and `new` treats them as new items. Default: `warn`, unless there is a `job` or the market runs with `--import-similar ask`.",
+    "What to do if a row's title nearly matches an existing item's, for example because you corrected a typo. `same` updates the existing item, `new` adds a new item, `warn` adds a new item with a warning, and `ask` refuses the file. The default is `ask` if you send `job`, or if the market runs with `--import-similar ask`. Otherwise it is `warn`.",
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
@@ -112,7 +112,7 @@ export const importOptions = {
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "Confirms that the named location is new, and not an existing one under another name. With `job=count`, which adds no locations, it instead confirms that the items are stocked there for the first time.",
+    "Confirms that the named location is new, and not an existing one under another name. With `job=count`, name an existing location, to confirm that you counted items there that it has not stocked before.",
     textList,
   ),
   sameLocation: repeatedParameter(
@@ -120,11 +120,11 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "If true, a stock count that names no location is refused when its items may be stocked at another location than `default`.",
+    "A stock count that names no location applies to the location `default`. If true, such a count is refused when the counted units may belong to another location.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "If true, a stock count is refused when it would leave an item with more units in stock than the file says. `--import-surplus ask` does this for every import.",
+    "A count can leave an item with more units than the file says, for example if the file names no location and the item is stocked at several. If true, such a count is refused. A market that runs with `--import-surplus ask` always refuses it.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
@@ -142,7 +142,7 @@ const choices = describe(
         answer: describe("The value for the parameter `answer`.", string),
         label: describe("A description of the choice, to show to a person.", string),
       },
-      { units: describe("How many units the rows in question add up to with this choice.", integer) },
+      { units: describe("The total units in the ambiguous rows, if you choose this answer.", integer) },
     ),
   ),
 );

@@ -148,7 +148,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
-        "For a count: the units on the shelf, including those that are held or wait to be shipped. Leave out units that were sold while the item did not require shipping.",
+        "For a count: the units on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone.",
         integerIn(0, stockMax),
       ),
     ),

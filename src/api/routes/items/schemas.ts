@@ -72,7 +72,7 @@ export const itemReply = namedSchema(
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
-        "The limits and sale dates that the product's variants share. If both the item and its product set a limit or date, the item's own field shows the stricter of the two.",
+        "The limits and sale dates that the product's variants share. If both the item and its product set a value, such as `maxPerOrder`, the item's field outside `productTerms` shows the stricter one.",
         reply({}, saleTermsReplyFields),
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),

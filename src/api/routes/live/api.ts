@@ -14,7 +14,7 @@ import { LiveStreams } from "./live-streams.ts";
 import { eventStreamType } from "./stream-connections.ts";
 
 const eventStreamSchema = describe(
-  'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures cannot be confirmed.',
+  'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures may be out of date, for example because no leader answers.',
   string,
 );
 

@@ -52,7 +52,7 @@ const { metadata, fulfillment, fulfillments, revision } = orderOptionalFields;
 const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }, soldSkuField));
 
 const parcelReply = describe(
-  "If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. Absent if the location only supplies parts for a bundle that another one packs.",
+  "If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. The field is absent if this location packs nothing, and only supplies components for a bundle that is packed elsewhere.",
   reply({ lines: array(reply({ line: integer, quantity: integer })), parts: partsReply }),
 );
 
@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. In the reply to a request that changes the order, the list shows where the order reserved the units.",
+        "The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a `POST` shows where the units were reserved, even if another parcel has since taken them.",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),

@@ -29,12 +29,12 @@ export const needReasons = [
 
 const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
-const reasonMeaning = "Why the outcome is `unknown` or `refused`.";
+const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).";
 const amountMeaning = "The amount that is owed, missing or in doubt.";
 const failedMinorMeaning =
   "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
-  "The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first.";
+  "The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice.";
 
 const outcomeFacts = {
   at: timestamp,
@@ -46,7 +46,7 @@ const outcomeFacts = {
 };
 
 export const paidField = describe(
-  "How the order was paid. It is `unstated` if the order has no reference, or only one that an exchange copied from an earlier order.",
+  "How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. A reference that an exchange copied from the earlier order does not count.",
   stringEnum(...paymentWays, "unstated"),
 );
 
@@ -86,7 +86,7 @@ export const purchaseReply = namedSchema(
         array(integer),
       ),
       missingOrders: describe(
-        `Orders that are left out, because a restore dropped them or the purchase has more than ${purchaseOrdersMax}.`,
+        `Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than ${purchaseOrdersMax} orders.`,
         array(integer),
       ),
     },
@@ -106,15 +106,15 @@ export const purchaseReply = namedSchema(
         array(string),
       ),
       sharedWith: describe(
-        `Up to ${sharersMax} orders of other purchases that name one of this purchase's payments. Orders that a restore has dropped count too.`,
+        `Up to ${sharersMax} orders of other purchases that name one of this purchase's payments. The list includes orders that were lost when a backup was restored.`,
         array(integer),
       ),
       payableMinor: describe(
-        "The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. If the buyer paid only in part, it excludes refunds that merely lowered what the buyer still owes.",
+        "The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable.",
         integer,
       ),
       confirmedMinor: describe(
-        "The part of `payableMinor` that your payout program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt.",
+        "The part of `payableMinor` that your payout program has confirmed as `settled`. The field is absent if that confirmation is outdated, for example because a payment was corrected afterwards.",
         integer,
       ),
       settledByHand: describe(
@@ -140,7 +140,7 @@ export const purchaseReply = namedSchema(
       need: describe(
         "Present if the purchase's payments or refunds need the staff's attention, and says why.",
         reply({
-          reason: describe("What is wrong.", stringEnum(...needReasons)),
+          reason: describe("What is wrong (docs/reference/payouts.md#reasons).", stringEnum(...needReasons)),
           amountMinor: describe(amountMeaning, integer),
         }),
       ),

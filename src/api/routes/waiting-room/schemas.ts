@@ -35,7 +35,7 @@ export const salePathParameter: PathParameter<string> = {
 
 const admissionPacingField = optional(
   describe(
-    "How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.",
+    "How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.",
     oneOfWords(...admissionPacingModes),
   ),
 );

@@ -78,7 +78,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         item: parameter(
-          "An item's id. Lists only the bypassed limits and sale dates that concern this item, as a bundle or as a part of one.",
+          "An item's id. The reply then has only the warnings about bundles, and only those in which this item is the bundle or a component.",
           queryInteger(1),
         ),
       },

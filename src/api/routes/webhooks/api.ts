@@ -239,7 +239,7 @@ export const api = featureApi({
     failingChangeRoute("retry", "Repeat the failed delivery of one change now."),
     failingChangeRoute(
       "skip",
-      "Stop trying to deliver one change, so that the changes that wait for it are sent. You can still read it with `GET /changes`.",
+      "Stop trying to deliver one change, so that the changes queued behind it are sent. You can still read the skipped change with `GET /changes`.",
     ),
     route("POST /webhooks/:id/rotate", {
       summary:

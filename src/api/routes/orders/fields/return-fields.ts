@@ -59,7 +59,7 @@ export const returnFields = {
   location: optional(describe("The location for returned units. Default: their original location.", text)),
   missingAt: optional(
     describe(
-      "If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them.",
+      "The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`.",
       text,
     ),
   ),

@@ -182,7 +182,7 @@ const refundOptionalFields = {
   line: integer,
   corrects: describe("The `refundId` of the refund that this one replaces.", integer),
   freedBy: describe(
-    "A refund that was too high can make a later return or cancellation pay back too little. Correcting the wrong refund then adds a refund of the difference, in which this field is the correction's `refundId`.",
+    "A refund that was too high can make a later return or cancellation pay back too little. When you correct the wrong refund, Bazaar adds an extra refund of the missing amount. Only that extra refund has this field, which is the correction's `refundId`.",
     integer,
   ),
 };
@@ -205,7 +205,7 @@ const orderReturnSchema = namedSchema(
 export const metadataReply = rawJsonSchema({ type: "object", additionalProperties: string });
 
 export const pickedParts = describe(
-  "The locations from which the parcel's units were taken. The field is present if the units came from several locations, and the order had reserved them elsewhere.",
+  "The locations from which the parcel's units were taken. The field is absent if all units came from one location, or if each came from the location where the order had reserved it.",
   array(
     namedSchema("PickedPart", reply({ line: integer, id: integer, quantity: integer, location: string })),
   ),
@@ -267,11 +267,11 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. If an earlier return paid back less because of a refund that has since been reversed, the amount includes what that return withheld. Absent if no refund has changed these amounts, or if the order is cancelled.",
+    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field appears only once a refund has changed these amounts, and never on a cancelled order.",
     array(integer),
   ),
   owedMinor: describe(
-    "What the shop still owes for returns or the cancellation, because refunds were reversed.",
+    "What the shop owes the buyer after reversing (withdrawing) refunds. For example, if you reverse the refund for a returned mug, you still owe its price.",
     integer,
   ),
   olderRefundSteps: describe(
@@ -293,7 +293,7 @@ export const orderOptionalFields = {
   ),
   metadata: metadataReply,
   payoutNote: describe(
-    "A copy of the order's `metadata.payout`, present only if that key was set after the order was placed.",
+    "The note that a program which pays out refunds has left in the order's `metadata.payout`. A value that the order already had when it was placed is ignored, because the buyer may have written it.",
     string,
   ),
   holdReference: describe(
@@ -346,7 +346,7 @@ export const orderEventSchemas = {
         ...refundInFeedFields,
         paidElsewhere: refundCommonFields.paidElsewhere,
         reference: describe(
-          "The refund's reference, which is present exactly if the refund was paid outside the payment provider. It reads `(paid elsewhere)` if the refund has no reference, and `(erased)` if the customer was erased.",
+          "Your label for a refund that was paid outside the payment provider. All such refunds have this field, and no others do. It reads `(paid elsewhere)` if you gave no label, and `(erased)` if the customer was erased.",
           string,
         ),
         providerReference: describe(
@@ -397,11 +397,11 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. The reply to a refund or return has a warning if `owedMinor` fell by more than was refunded. The reply to a refund's correction has warnings if it has the field `misallocated`.",
+      "Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than the amount that you refunded. When you correct a refund, you get one for each entry of `misallocated`.",
       array(string),
     ),
     misallocated: describe(
-      "This field appears only in the reply to the correction of a wrong refund. It lists other refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part.",
+      "Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here.",
       array(
         reply(
           {

@@ -26,7 +26,7 @@ export const orderConditions = {
   name: parameter("Only orders with a line of this item.", text),
   uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
   shippingMissed: parameter(
-    "If true, only orders with units of the item in `uses` that were sold while that item did not require shipping, and are neither cancelled nor returned.",
+    "Use this with `uses` if you turned on an item's `requiresShipping` too late. If true, only orders that bought the item while that setting was off. Cancelled and returned units do not count.",
     queryBoolean,
   ),
   customer: parameter("Only the results for this customer.", text),
@@ -35,7 +35,7 @@ export const orderConditions = {
     text,
   ),
   q: parameter(
-    "Search for an order's number, a sku, a product, or part of an item's name, a customer, a reference, a value of metadata or a tracking text. `#17` finds only order 17.",
+    "Search by order number, sku or product. The search also finds your text within item names, customers, references, metadata values and tracking texts. `#17` finds only order 17.",
     searchText,
   ),
   ...periodParameters,

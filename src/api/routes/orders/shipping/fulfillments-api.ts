@@ -47,7 +47,7 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another order's parcel has taken the reserved unit, the unit that replaces it is sent from its own location.",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that unit has already left in another order's parcel, Bazaar takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
