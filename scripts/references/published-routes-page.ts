@@ -62,7 +62,7 @@ function rows(
     const isSent = replies.find(([meaning]) => meaning === reply[0]) === reply;
     return [
       i === 0 ? request : "",
-      `${meanings[reply[0]]}${isSent ? "" : " (Bazaar's tiers accept this reply, but do not send it)"}`,
+      `${meanings[reply[0]]}${isSent ? "" : " (an alternative that your tier may send)"}`,
       show(reply),
     ];
   });
@@ -84,7 +84,7 @@ const table = (all: readonly (readonly string[])[]): string =>
 
 function describeFile({ name, header, record }: FileLayout): string {
   const form = typeof record === "string" ? "lines of the form" : "a JSON array with elements of the form";
-  return `The first server of this tier stores its data in ${inlineCode(name(1))}. That file contains ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
+  return `This tier's first server stores its data in ${inlineCode(name(1))}. That file contains ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
 }
 
 function systemBlocks(system: DialectName): MarkdownBlocks {
@@ -125,7 +125,7 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
     `## ${system}`,
     ...roles.flatMap(tierBlocks),
     `### What our tiers add to ${system}`,
-    "Bazaar's implementation of this system also serves the following routes. If one of them does the same job as a request above, tiers that run without `--exact` use the route from this table.",
+    "Bazaar's tiers also serve the following routes. Without `--exact`, they prefer these routes to the equivalent published ones above.",
     table(ownRows),
   ];
 }

@@ -51,7 +51,7 @@ const itemQueryFamilies = {
 const termMetricFamily = {
   bazaar_term: {
     type: "gauge",
-    help: "The highest term that the replica knows. A front-end reports its leader's term, or 0.",
+    help: "The highest term that the replica knows. A front-end reports the leader's term, or 0 if it knows no leader.",
   },
 } as const;
 
@@ -116,7 +116,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "On the leader: the log entries that the archive cannot restore yet, as a fraction of how many are kept in etcd or PostgreSQL. Above 1, the oldest of these entries are removed from the log.",
+    help: "On the leader: how full the allowance for unarchived log entries in etcd or PostgreSQL is. Above 1, Bazaar deletes entries that the archive cannot restore yet.",
   },
   bazaar_archive_failing: {
     type: "gauge",
@@ -142,7 +142,7 @@ const replicaFamilies = {
   },
   bazaar_log_write_pending_seconds: {
     type: "gauge",
-    help: "How long writes to the log have been pending without any being completed; 0 if none is pending.",
+    help: "How long the replica has waited for its disk to complete any log write; 0 if none is pending.",
   },
   bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's state." },
   bazaar_commit_duration_seconds: {
@@ -176,7 +176,7 @@ const replicaFamilies = {
   },
   bazaar_invalidations_total: {
     type: "counter",
-    help: "Entries for which this leader sent cache invalidations to front-ends.",
+    help: "Log entries for which this leader sent cache invalidations to front-ends.",
   },
   ...featureGauges,
 } as const;
@@ -198,7 +198,7 @@ const frontendFamilies = {
   },
   bazaar_rejected_total: {
     type: "counter",
-    help: "Requests that the front-end refused without forwarding them.",
+    help: "Requests that the front-end refused without asking an order replica.",
   },
   bazaar_partial_body_bytes: {
     type: "gauge",

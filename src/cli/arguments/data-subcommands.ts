@@ -40,13 +40,13 @@ export const dataSubcommands = {
       through: integer(
         "POSITION",
         [0, integerMax],
-        "when exporting the replica NAME: print the state of its orders at this position, which is the same on every replica (default: the newest)",
+        "when exporting the replica NAME: print the orders as they were at this position, so that you can compare replicas (default: the newest)",
       ),
       bom: toggle(
         "start with a byte order mark, so that spreadsheets recognise UTF-8 (otherwise some show Käse as KÃ¤se)",
       ),
       raw: toggle(
-        "print texts exactly as clients wrote them, except for items (default: put a ' before texts that a spreadsheet would read as a formula)",
+        "print texts exactly as clients wrote them; not allowed with `export items` (default: put a ' before texts that a spreadsheet would read as a formula)",
       ),
       data,
     },
@@ -61,7 +61,7 @@ export const dataSubcommands = {
       force: toggle("replace FILE if it exists"),
       from: text(
         "NAME",
-        "copy this order replica, also a stopped or failed one, even if others may have more orders: for a market that has lost its majority or its log",
+        "if the market has lost its log or most replicas: copy this order replica, even if it is down. The copy may lack the newest orders",
       ),
       data,
     },
@@ -139,14 +139,14 @@ export const dataSubcommands = {
     ],
   }),
   archive: subcommand({
-    summary: "take a full copy for the archive now, acknowledge its warnings, or remove a timeline",
+    summary: "archive a full copy of the market, acknowledge the archive's warnings, or remove a timeline",
     operands: ["copy|acknowledge|remove", "[TIMELINE]"],
     flags: {
       "dry-run": toggle("for `remove`: only show what would be removed"),
       "quiet-for": integer(
         "SECONDS",
         [0, integerMax],
-        "for `remove`: refuse a timeline that was written within this time; with a shorter time than the default, a market that still writes to it may go unnoticed",
+        "for `remove`: refuse if a market wrote to the timeline in the last SECONDS. With less than the default, you risk removing a timeline that is in use",
         4 * archiveWriteIntervalSecondsMax,
       ),
       data,

@@ -33,7 +33,7 @@ export const marketSubcommands = {
     flags: {
       market: text(
         "NAME|FILE",
-        "what a new market sells: the built-in stocks, numbered-stocks, toys or books, or a market file, see docs/market-files.md (default: as in the data directory; for a new one stocks, or the dialect's)",
+        "what a new market sells: the built-in stocks, numbered-stocks, toys or books, or a market file, see docs/market-files.md (default: as in the data directory; for a new market, stocks, or the items of --dialect)",
       ),
       dialect: choice(dialectNames, "also serve the API of a published system (docs/published-systems.md)"),
       port: integer(
@@ -46,7 +46,7 @@ export const marketSubcommands = {
       "tls-cert": text("FILE", "serve HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
       "tls-key": text(
         "FILE",
-        "the certificate's private key (PEM); both files are read again when they change",
+        "the certificate's private key (PEM); Bazaar reloads the key and the certificate when they change",
       ),
       "keep-alive": integer(
         "SECONDS",
@@ -59,7 +59,7 @@ export const marketSubcommands = {
         "let web pages of this origin, such as https://shop.example, use the API; '*': any origin; may be repeated",
       ),
       "guard-sells": toggle(
-        "require BAZAAR_TOKEN, or a key that also has the scope stock, for orders of type sell, which add stock",
+        "accept orders of type `sell`, which add stock, only with BAZAAR_TOKEN or a key that has the scopes `checkout` and `stock`",
       ),
       "no-token": toggle("forget the BAZAAR_TOKEN of an earlier start, which otherwise stays in force"),
       ...Object.fromEntries(featureSettings.map((setting) => [setting.flag, setting])),
@@ -72,30 +72,30 @@ export const marketSubcommands = {
         "number of order replicas, the processes that each store all orders (default: as in the data directory; for a new one 3)",
       ),
       log: logFlag(
-        "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, UNSAFE: the data directory's --protocol, for a new one asterix",
+        "where the log is kept: in the order replicas (`embedded`), in etcd, such as etcd://10.0.0.1:2379,10.0.0.2:2379, or in PostgreSQL, such as postgres://user:password@10.0.0.1,10.0.0.2/database. The UNSAFE value `course` runs the --protocol with which the market was created, or asterix in a new market",
       ),
       protocol: choice(
         dialectNames,
-        "run this published system's own protocol, for teaching, UNSAFE: it loses and duplicates orders; on that system's own market it also sets --dialect",
+        "for teaching: run this published system's UNSAFE protocol, which loses and duplicates orders. If the market sells that system's sample items, this flag also sets --dialect",
       ),
       exact: toggle(
-        "with --protocol, use the original's replies, order numbers, ports and calls between tiers",
+        "with --protocol, use the published system's original replies, order numbers, ports and calls between servers",
       ),
       addresses: text(
         "FILE",
-        'with --protocol, where the tiers listen; those marked "mine" are left for you to run, see `tier --help`',
+        'with --protocol, a file with the address of each server; you start the servers marked "mine" yourself, see `tier --help`',
       ),
       join: engineFlag(
         "join a market that other hosts run; give the address of its --log, and its secret in the environment variable BAZAAR_SECRET",
       ),
       "create-on": text(
         "NAME",
-        "with --join: if the engine has no market, the host with this name creates it, and the others wait",
+        "with --join: if etcd or PostgreSQL has no market yet, the host with this name creates it, and the others wait",
       ),
       "host-name": text("NAME", "name of this host among those of the market (default: the machine's)"),
       "host-address": text(
         "ADDRESS",
-        "address at which the market's other hosts reach this one (default: the local address of its connection to the engine)",
+        "address at which the market's other hosts reach this one (default: the local address of its connection to etcd or PostgreSQL)",
       ),
       "host-ports": portRange(
         "ports on which the market's other hosts reach this host; it needs one port, and one more for each order replica (default: any from 20000 to 32000)",
@@ -115,10 +115,10 @@ export const marketSubcommands = {
       console: integer(
         "N|off",
         [0, portMax],
-        "port of the console on 127.0.0.1, a page that shows the market; if it is taken, any free one (default: 100 above --port)",
+        "port on 127.0.0.1 for the console, a page that shows the market; if the port is taken, Bazaar picks another (default: 100 above --port)",
       ),
       office: toggle(
-        "print the address of the back office, where staff work; if the market has never had a key, also create and print an admin key, except with --print json or a --log-level above info",
+        "print the address of the back office, where staff work. If the market has never had a key, also create and print an admin key. No key is created with `--print json`, or with a --log-level of warn or error",
       ),
       control: toggle("let the console place orders and change items"),
       lab: toggle("let the console inject faults, such as killing a process, and run simulated shoppers"),
@@ -129,7 +129,7 @@ export const marketSubcommands = {
       ),
       "log-level": choice(
         logLevels,
-        "print only what has at least this level; the access log and the files in logs/ are not filtered",
+        "print only messages of at least this level; the access log and the files in logs/ are not filtered",
         "info",
       ),
       "access-log": toggle("print one line of JSON for each request, without secrets or customers"),
@@ -145,11 +145,11 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market or no usable database, restore it from --archive; with --join, the restore keeps the market's identity and every order; with this flag, only --create-on creates a new market",
+        "if the data directory has no market or no usable database, restore the market from --archive. Without --join, orders that were not yet archived can be lost. No empty market is created unless you give --create-on. See docs/reference/restore.md#automatic-restores",
       ),
       "ignore-archived": texts(
         "ID",
-        "start although the archived market ID has sales that this market lacks; ID@INDEX gives up only its sales up to the log entry INDEX; may be repeated",
+        "start even though the archive has orders, under the market id ID, that this market lacks. Write ID@INDEX to ignore only the orders up to the log entry INDEX; may be repeated",
       ),
       data,
     },
@@ -176,14 +176,14 @@ export const marketSubcommands = {
     flags: { next: toggle("show and check what `up` would use now, even if the market runs"), data, json },
     notes: [
       "If the market is running, `config` shows the settings that the market was started with. Secrets and passwords are hidden.",
-      "`config` also takes the flags of `up`, and then acts as with --next. Its exit code is 2 if `up` would refuse the settings.",
+      "If you add flags of `up`, `config` shows the settings that `up` would use with them. The exit code is 2 if `up` would refuse the settings.",
     ],
   }),
   watch: subcommand({
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {
       only: text("LIST", `only these topics, separated by commas: ${watchTopics.join(", ")}`),
-      requests: toggle("also follow each request through the tiers; under load, a sample of them"),
+      requests: toggle("also show each request's path through the processes; sampled under load"),
       all: toggle("show every event, without combining frequent ones"),
       data,
       json: toggle("print each event as one line of JSON"),
@@ -220,7 +220,7 @@ export const marketSubcommands = {
         "after --grace, wait at most this long for requests to finish and for a new leader",
         10,
       ),
-      undo: toggle("stop draining, as a restart does"),
+      undo: toggle("end the draining; restarting the host also ends it"),
       data,
     },
     notes: [

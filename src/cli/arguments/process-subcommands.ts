@@ -7,7 +7,7 @@ import { engines } from "../../processes/supervisor/data-directory/cluster-file.
 import { type SubcommandSpec, subcommand } from "./subcommand-spec.ts";
 
 const processNameHelp =
-  "NAME is the name of a process as in `status`, or leader, followers (the other order replicas), frontends, catalogs or all.";
+  "NAME is a process that `status` lists, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`.";
 
 /** Declares a subcommand that applies one action to each process of a group. */
 function processGroupSubcommand(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
@@ -40,7 +40,7 @@ export const processSubcommands = {
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
       "Connections stay open, and blocked data arrives after `heal`. In a market that runs with --protocol, a request that times out during the cut is lost. Connections of clients are not affected.",
-      "A and B are names of processes, or leader, followers (the other order replicas), frontends, catalogs or all: `cut leader followers`.",
+      "A and B are names of processes, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`, as in `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),
   }),
@@ -72,7 +72,7 @@ export const processSubcommands = {
     notes: [
       "A new replica first copies the data, and votes once it has caught up. If the leader is to be removed, it transfers leadership first.",
       "Bazaar refuses to add or remove a replica if no majority of the replicas would respond afterwards, because that change could not be undone.",
-      "If a market with the embedded log has no leader, the command stops waiting after a minute. The addition or removal then stays pending, even across restarts.",
+      "If the market has no leader and uses `--log embedded`, the command stops waiting after a minute. The addition or removal then stays pending, even across restarts.",
       `A market has at most ${orderReplicasMax} replicas.`,
       "In a market on several hosts, `member remove HOST` retires a host that is gone for good.",
     ],
@@ -93,7 +93,7 @@ export const processSubcommands = {
     summary: "compare the states of the order replicas; exit code 3 if they differ",
     flags: {
       deep: toggle(
-        "recompute each replica's state hash from its database, and verify its checksums and its indexes of keys and holds",
+        "recompute each replica's state hash from its database, and check that database's checksums and its indexes of keys and holds",
       ),
       data,
       json,

@@ -67,7 +67,7 @@ export const accessSettings = {
     flag: "min-access",
     ...choice(
       accessKinds,
-      "without --access: set this kind of access, unless the stored kind is stricter; `init` chooses shop",
+      "like --access, but never loosens access: with `shop`, a private market stays private. --access overrides this flag",
     ),
   },
   trustedProxies: {

@@ -10,13 +10,13 @@ export const customerSubcommands = {
       order: integer(
         "NUMBER",
         [0, Number.MAX_SAFE_INTEGER],
-        "instead of CUSTOMER: erase the texts of this order, which names no customer, and of its hold and exchanges",
+        "for an order that names no customer: erase the personal data of the order, its hold and its exchanges",
       ),
       hold: text(
         "ID",
-        "instead of CUSTOMER: erase the texts of this hold, which names no customer, and of its order",
+        "for a hold that names no customer: erase the personal data of the hold and its order",
       ),
-      "if-settled": toggle("erase nothing while a refund is unsettled or not yet confirmed"),
+      "if-settled": toggle("erase nothing if one of the customer's refunds may still be unpaid"),
       data,
       json,
     },

@@ -297,7 +297,7 @@ export const holds = {
   tick: { changes: [holdEnded], affects: affectsExpiredHolds, run: expireHolds },
   gauges: {
     bazaar_active_holds: {
-      help: "Number of holds that reserve units. The market's limit on active holds does not apply to this number, but to the holds' parts (docs/stock.md#limits).",
+      help: "Number of holds that reserve units. For the limit, see docs/reference/limits.md#orders-and-holds.",
       of: (market) => tableIndexOf(market, holdsTable).active.byId.size,
     },
   },

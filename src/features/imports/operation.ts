@@ -14,7 +14,7 @@ export const importSettings = {
     flag: "import-similar",
     ...choice(
       ["warn", "ask"],
-      "what an import does if a new row looks like an item with a corrected title (default: warn)",
+      "what an import does if a seemingly new item may be an existing one whose title was corrected (default: warn)",
     ),
   },
   importLocations: {
@@ -36,14 +36,14 @@ export const fileFlags = {
   "skip-unknown": toggle("skip and list the rows that match no item"),
   column: texts(
     "NAME=HEADING",
-    'which column of the file is the name, sku, quantity and so on, such as sku="Our code"; NAME= for none; may be repeated',
+    'which column of the file is the name, sku, quantity and so on, such as sku="Our code"; sku= means that no column has the sku; may be repeated',
   ),
   location: text(
     "NAME",
     "the stock location for rows that name none; by default the location called `default`",
   ),
-  "new-location": texts("NAME", "confirm that this location is not a renamed one; may be repeated"),
-  "same-location": texts("NAME=EXISTING", "the file's name for an existing location; may be repeated"),
+  "new-location": texts("NAME", "confirm that this location is new, not renamed; may be repeated"),
+  "same-location": texts("NAME=EXISTING", "read the file's location NAME as EXISTING; may be repeated"),
   sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
   decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
   encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
@@ -51,7 +51,7 @@ export const fileFlags = {
   json,
 };
 
-const answer = texts("ID=VALUE", "answer a question about the file with one of its choices; may be repeated");
+const answer = texts("ID=VALUE", "answer a question that an earlier run has printed; may be repeated");
 const fileNote = "The market must be running. FILE is text or an .xlsx workbook, or - for standard input.";
 const stockNote =
   "This command changes only the stock. If the file can be read in several ways, the command asks which is right, and changes nothing until you answer. docs/deliveries-and-counts.md has examples.";
@@ -64,14 +64,14 @@ export const importSubcommands = {
       ...fileFlags,
       similar: choice(
         similarRowModes,
-        "for rows that look like items with corrected titles: add them with a warning, ask first, or treat them as the same or as new items; default: the market's --import-similar",
+        "if a row's title resembles an existing item's: add an item and `warn`, `ask` first, update the `same` item, or add a `new` one; default: the market's --import-similar",
       ),
       "set-stock": toggle(
-        "also replace the stock of existing items; unlike `count`, this only warns about an ambiguous file",
+        "also replace the stock of existing items. If the file is ambiguous, `import` only warns, whereas `count` asks you",
       ),
       delivery: text(
         "NAME",
-        "add the quantities to the stock, only once for each NAME; unlike `receive`, this only warns about an ambiguous file",
+        "add the quantities to the stock, only once for each NAME. If the file is ambiguous, `import` only warns, whereas `receive` asks you",
       ),
     },
     notes: [

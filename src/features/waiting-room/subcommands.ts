@@ -22,12 +22,12 @@ export const saleSubcommands = {
       "admission-seconds": integer(
         "S",
         [saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax],
-        "for `create`: how long an admitted buyer has to take units (default 120)",
+        "for `create`: how long a buyer's turn to order or hold units lasts (default 120)",
       ),
       "units-per-buyer": integer(
         "N",
         [1, saleLimits.unitsPerBuyerMax],
-        "for `create`: how many units one admission can take; this many are reserved for each admitted buyer",
+        "for `create`: how many units a buyer can take in one turn; this many are reserved for each admitted buyer",
       ),
       pacing: choice(
         admissionPacingModes,

@@ -21,7 +21,7 @@ export const commonErrorKinds = {
   "order-not-found": { status: 404, meaning: "There is no such order." },
   "method-not-allowed": {
     status: 405,
-    meaning: "The path does not have this method. `Allow` lists those that it has.",
+    meaning: "The path supports only the HTTP methods in the reply's `Allow` header.",
   },
   "request-timeout": { status: 408, meaning: "The request did not arrive completely in time." },
   "position-lost": {
@@ -31,7 +31,7 @@ export const commonErrorKinds = {
   },
   "too-large": { status: 413, meaning: "The body is larger than the call allows." },
   "unsupported-media-type": { status: 415, meaning: "The body is not `application/json`." },
-  "expectation-failed": { status: 417, meaning: "`Expect` is not `100-continue`." },
+  "expectation-failed": { status: 417, meaning: "The `Expect` header is not `100-continue`." },
   "idempotency-key-reused": {
     status: 422,
     meaning: "The `Idempotency-Key` was already used for a different request.",
@@ -44,18 +44,18 @@ export const commonErrorKinds = {
   "too-many-requests": {
     status: 429,
     meaning:
-      "Too much is in progress, or the caller is too fast. Repeat the request after `Retry-After` seconds.",
+      "The market is overloaded, or the caller sends too many requests. Repeat the request after `Retry-After` seconds.",
   },
   "headers-too-large": { status: 431, meaning: "The headers are too large." },
   internal: {
     status: 500,
     meaning:
-      "The front-end failed, and its log says why. If a change may have been executed, the reply has its `Idempotency-Key`: repeat the request with it.",
+      "The front-end failed, and its log says why. If the reply has an `Idempotency-Key`, the request may have taken effect. Repeat it with that key.",
   },
   unavailable: {
     status: 503,
     meaning:
-      "There is no leader or no majority, or too many lists are requested. Repeat the request after `Retry-After` seconds.",
+      "The market has no leader, too few reachable replicas, or too many list requests in progress. Repeat the request after `Retry-After` seconds.",
   },
   "outcome-unknown": {
     status: 504,
