@@ -219,7 +219,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
     ],
     roundsShare: 0.5,
     works: [
-      warmUpWorkload(3, measurePollsOrBaselineRequests),
+      { ...warmUpWorkload(3, measurePollsOrBaselineRequests), operationsMin: 60_000 },
       { name: "kept-polls", title: "64 connections", times: 0.5, measure: measurePollsOrBaselineRequests },
     ],
   },
