@@ -4,7 +4,7 @@
  *
  * The provider makes one transfer for each idempotency key. Programs that have seen different payments or refunds would
  * form different keys, so a program first claims its key in the market. Every transfer then uses the claimed key, until
- * a program that has tried it, and has read the provider afterwards, replaces or releases it.
+ * a program knows that the provider has made or refused its transfer, and replaces or releases it.
  */
 import { ClientFailure } from "./failure.ts";
 import type { OrderChangeResult, PayoutOutcome, Purchase, PurchaseResult } from "./order-types.ts";
@@ -16,6 +16,8 @@ export interface ProviderRefund {
   readonly failed: boolean;
   /** Whether `acknowledge` was called for it. */
   readonly acknowledged: boolean;
+  /** The idempotency key with which `refund` requested it. Needed only if `refund` can resolve to `"key-in-use"`. */
+  readonly key?: string | undefined;
 }
 
 export interface ProviderPayment {
@@ -222,7 +224,11 @@ async function carryOut(
   { provider, record, triedKeys }: Run,
 ): Promise<boolean> {
   const claimed = purchase.payout?.transferKey;
-  const openKey = claimed !== undefined && triedKeys.has(claimed) ? undefined : claimed;
+  // A new refund alone does not show that the key is spent, because staff may have made it in the dashboard.
+  const isSpent = (key: string): boolean =>
+    refundsOf(payments ?? []).some((refund) => refund.key === key) ||
+    (triedKeys.has(key) && triedKeys.get(key) !== "key-in-use");
+  const openKey = claimed !== undefined && isSpent(claimed) ? undefined : claimed;
   const transferKey = openKey ?? formKey(payments);
   // The key's first request may still be paid. The outcome `refused` would tell staff to pay it too.
   if (transfer !== undefined && triedKeys.get(transferKey) === "key-in-use")

@@ -106,25 +106,39 @@ test("after a 500, a purchase keeps its key, and any program tries it again from
   await order.shows([10]);
 });
 
-test("a further refund waits while a 500 may still be paid, and follows as soon as it was", async (t) => {
-  const { buy, start } = await openShop(t);
-  const [{ session, refund, shows }, step] = [await buy(), start()];
-  session.serverError = "before";
-  await refund(10);
-  await step();
-  session.serverError = undefined;
-  await refund(5);
-  await step();
-  await shows([], "transferring");
-  session.refunds.push({
-    id: "re_late",
-    payment_intent: session.payment,
-    amount: 10,
-    currency: "usd",
-    status: "succeeded",
+test("while a 500 may still be paid, no other refund makes the program pay, and afterwards it pays the rest", async (t) => {
+  const { buy, start, standIn } = await openShop(t);
+  const act = fc.record({ amount: fc.integer({ min: 1, max: 20 }), isPaidInDashboard: fc.boolean() });
+  const property = fc.asyncProperty(fc.array(act, { minLength: 1, maxLength: 3 }), async (acts) => {
+    const [{ session, refund, shows, transfers }, step] = [await buy(), start()];
+    const appear = (amount: number, metadata = {}) =>
+      session.refunds.push({
+        id: `re_${session.refunds.length}`,
+        payment_intent: session.payment,
+        amount,
+        currency: "usd",
+        status: "succeeded",
+        metadata,
+      });
+    session.serverError = "before";
+    await refund(100);
+    await step();
+    session.serverError = undefined;
+    const undecided = new URLSearchParams([...standIn.refundRepliesByKey.values()].at(-1)?.request);
+    for (const { amount, isPaidInDashboard } of acts) {
+      if (isPaidInDashboard) appear(amount);
+      const before = transfers();
+      await step();
+      await refund(amount);
+      await step();
+      await shows(before, "transferring");
+    }
+    appear(100, { payoutKey: undecided.get("metadata[payoutKey]") });
+    await step();
+    assert.equal(sum(transfers()), 100 + sum(acts.map(({ amount }) => amount)));
+    await shows(transfers());
   });
-  await step();
-  await shows([10, 5]);
+  await fc.assert(property, { numRuns: byDepth(3, 6, 100), seed: testSeed });
 });
 
 test("a refused refund that has grown waits until Stripe forgets its key", async (t) => {

@@ -19,7 +19,13 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
     for await (const one of stripe.refunds.list({ payment_intent: id, limit: 100 })) {
       const failed = one.status === "failed" || one.status === "canceled";
       const acknowledged = one.metadata?.acknowledged !== undefined;
-      refunds.push({ id: one.id, amountMinor: one.amount, failed, acknowledged });
+      refunds.push({
+        id: one.id,
+        amountMinor: one.amount,
+        failed,
+        acknowledged,
+        key: one.metadata?.payoutKey,
+      });
     }
     return { id, receivedMinor: intent.amount_received, refunds, intent };
   }
@@ -58,7 +64,7 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
       if (disputes.some(({ status }) => status !== "won" && status !== "warning_closed"))
         return new Error("The payment is disputed.");
       return await stripe.refunds
-        .create({ payment_intent, amount }, { idempotencyKey })
+        .create({ payment_intent, amount, metadata: { payoutKey: idempotencyKey } }, { idempotencyKey })
         .catch((error) =>
           error.type === "StripeIdempotencyError" ? ("key-in-use" as const) : refusal(error),
         );
