@@ -35,7 +35,7 @@ function addressExists(address: string): boolean {
 }
 
 /** Every link from a page into the repository. Its `address` starts at the repository's root. */
-const links = markdownPaths.flatMap((page) =>
+const links = [...markdownPaths, "published/README.md"].flatMap((page) =>
   Array.from(
     stripCodeBlocks(readRepositoryFile(page)).matchAll(/\]\((?!https?:)([^()\s]+)\)/g),
     ([, target = ""]) => ({
@@ -66,12 +66,22 @@ test("the npm package leaves out the secrets that an operator keeps beside the c
   assert.deepEqual(["deploy/secrets/token", "deploy/.env"].filter(isPacked), []);
 });
 
-test("only the pages about the source code link to files that the npm package lacks", () => {
-  const aboutCode =
-    /^(README|ARCHITECTURE|CONTRIBUTING|docs\/(design\/.*|course\/(tour|published-protocol)|published-systems))\.md$/;
+test("`files` in package.json lists every file that a page links to, and no other source file", () => {
   assert.deepEqual(
-    links.filter(({ page, address }) => !aboutCode.test(page) && !isPacked(address)),
+    links.filter(({ address }) => !isPacked(address)),
     [],
+  );
+  assert.deepEqual(
+    files.filter((file) => file.endsWith(".ts") && !links.some(({ address }) => address === file)),
+    [],
+  );
+  assert(!isPacked("src/cli/main.ts"), "bin/bazaar.mjs takes a folder with this file for a checkout");
+});
+
+test("the container image is built with the same files of deploy/ as the npm package", () => {
+  assert.deepEqual(
+    readRepositoryFile(".dockerignore").match(/(?<=^!)deploy.*/gm),
+    files.filter((file) => file.startsWith("deploy")),
   );
 });
 
@@ -138,6 +148,30 @@ test("no command in the docs installs `bazaar` or `bazaar-client` from npm, wher
   const examples = globSync("{examples,deploy}/**/*.{md,ts,mjs,service,yaml}", { cwd: root });
   assert.deepEqual(
     [...markdownPaths, ...examples].filter((path) => fetching.test(readRepositoryFile(path))),
+    [],
+  );
+});
+
+test("every button, field and screen that the office's guides name in bold is a text in the office's source", () => {
+  const source = globSync("src/ui/{office,model,shared}/**/*.{ts,tsx}", { cwd: root })
+    .filter((path) => !path.includes(".test"))
+    .map(readRepositoryFile)
+    .join("");
+  const labels = new Set(source.split(/["`<>{}$:]/).map((text) => text.trim()));
+  const labelsFromExampleData = ["Mug", "Shirt", "Ship Qty: 6 units"];
+  const office = parseContents(readRepositoryFile(contentsPath)).find(({ title }) => title === "Office");
+  const names = (office?.entries ?? [])
+    .flatMap(({ path }) =>
+      Array.from(readRepositoryFile(path).matchAll(/\*\*(.+?)\*\*/g), ([, name = ""]) => ({ path, name })),
+    )
+    // A sentence or a long phrase in bold is a warning.
+    .filter(({ name }) => !/[.:]$/.test(name) && name.split(" ").length <= 6);
+  assert(names.length > 100);
+  assert.deepEqual(
+    names.filter(
+      ({ name }) =>
+        !name.split(": ").every((part) => labels.has(part)) && !labelsFromExampleData.includes(name),
+    ),
     [],
   );
 });

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import {
   cpSync,
+  existsSync,
   globSync,
   mkdirSync,
   readFileSync,
@@ -16,7 +17,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { isCi } from "../../scripts/test-file.ts";
@@ -72,7 +73,24 @@ test("the npm package contains the documentation, LICENSE and NOTICE, but no tes
     assert.ok(files.includes(name), name);
   }
   assert.deepEqual(
-    files.filter((name) => /\.test\b|^test\/|\/testing\/|conformance|mutant|(?<!\.d)\.ts$/.test(name)),
+    files.filter((name) =>
+      /\.test\b|^test\/|\/testing\/|conformance|mutant|^dist\/.*(?<!\.d)\.ts$/.test(name),
+    ),
+    [],
+  );
+});
+
+test("every link in the installed package's pages leads to an installed file", () => {
+  const cwd = join(terminal.directory, "node_modules/bazaar");
+  const targets = globSync("**/*.md", { cwd, exclude: ["node_modules"] }).flatMap((page) =>
+    Array.from(
+      readFileSync(join(cwd, page), "utf8").matchAll(/\]\((?!https?:)([^()#\s]+)/g),
+      ([, target = ""]) => join(dirname(page), target),
+    ),
+  );
+  assert(targets.length > 100);
+  assert.deepEqual(
+    targets.filter((target) => !existsSync(join(cwd, target))),
     [],
   );
 });
