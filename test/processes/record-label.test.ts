@@ -98,13 +98,7 @@ test("a music shop sells a limited edition through the back office, from adding 
             "Variant of the product": "Shirt",
             Options: `size: ${size}`,
           },
-          {
-            Name: `Bundle ${size}`,
-            Price: "59",
-            "Variant of the product": "Bundle",
-            Options: `size: ${size}`,
-            "Uses other items": `LP\nBook\nShirt ${size}`,
-          },
+          { Name: `Bundle ${size}`, Price: "59", "Uses other items": `LP\nBook\nShirt ${size}` },
         ]),
       ];
       for (const item of items) {
@@ -217,6 +211,15 @@ test("a music shop sells a limited edition through the back office, from adding 
       for (const [order, goods] of Object.entries({ "#2": "Shirt", "#0": "Bundle" })) {
         await show("Orders", order);
         await enter("Exchange", { [`${goods} M`]: "1", "New items": `${goods} L` });
+        if (goods === "Bundle") {
+          // The bundles are separate products, and the shop has two taxes, so the office asks instead of guessing.
+          await dialog
+            .getByLabel("Tax on Bundle L")
+            .and(page.locator("select:invalid"))
+            .selectOption("VAT 19% (rate unknown), included + VAT 7% (rate unknown), included");
+          const amounts = dialog.getByLabel("Taxes of Bundle L").getByLabel("or amount");
+          for (const [i, amount] of ["7.41", "0.82"].entries()) await amounts.nth(i).fill(amount);
+        }
         await dialog.locator("select:invalid").waitFor({ state: "detached" });
         await click("Review");
         await row("Difference €0.00");
