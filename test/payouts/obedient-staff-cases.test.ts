@@ -318,6 +318,29 @@ test("a cancelled order whose payment was removed sends staff to that payment", 
   assert.match(await told(), /former payment, then settle by hand\. \[Settle by hand\]$/);
 });
 
+test("a cancelled copy that is restated as unpaid is resolved only if its payment was shared throughout", async (t) => {
+  for (const [steps, owedBy] of [
+    ["share cancel", "nobody"],
+    ["share cancel restate", "nobody"],
+    ["cancel share", "unknown"],
+    ["share remove cancel restate", "unknown"],
+    ["share cancel remove restate", "unknown"],
+  ] as const) {
+    const { shop, truth, staff } = await teapotOrder(t, "right");
+    const [other, [reference]] = [new TruePurchase(shop), truth.payments];
+    const state = (body: object) => shop.ok(`POST /orders/${other.number}/payment`, body);
+    for (const step of steps.split(" ")) {
+      if (step === "share") await other.buy("teapot", { reference });
+      if (step === "cancel") await truth.refund("cancel");
+      if (step === "remove") await state({ paid: "elsewhere" });
+      if (step === "restate") await state({ paid: "provider", reference, note: "Checked" });
+    }
+    await shop.ok(`POST /orders/${truth.number}/payment`, { paid: "unpaid" });
+    assert.deepEqual((await staff.purchase()).balance, { owedBy }, steps);
+    assert.equal(await truth.isListed({ unpaid: true }), owedBy === "unknown", steps);
+  }
+});
+
 test("a payment's review names the maximum, and the payment that it is added to", async (t) => {
   const { truth, staff } = await teapotOrder(t, "unpaid");
   const review = async (amountMinor: number) => reviewPayment(amountMinor, await staff.page(), money);
@@ -346,6 +369,6 @@ test("an amount that older rules cannot record is refused with the advice to upg
   const { staff } = await teapotOrder(t, "unpaid", paidAmountsSince - 1);
   await assert.rejects(
     staff.press({ kind: "record-payment", paid: "elsewhere", amountMinor: 1 }),
-    /once the upgrade of Bazaar is finished/,
+    /being upgraded, try again once that is finished/,
   );
 });

@@ -6,6 +6,7 @@
  * 4. Within ten remedies, buyer and shop are even, and nothing is listed.
  * 5. The report, the export and the books agree on what is unpaid.
  * 6. One order without a correction, a failed transfer, a part payment or an erasure is never settled by hand.
+ * 7. An order that was entered with another's payment has a known balance once it is restated as unpaid.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -20,6 +21,7 @@ import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from 
 
 const items = fc.constantFrom<Item>("teapot", "vase", "cup");
 const ways = fc.constantFrom("right", "right", "cash", "unpaid", "unpaid");
+const copies = fc.record({ refund: fc.constantFrom("cancel", "cancel", "return", 500) });
 const buyers: fc.Arbitrary<Buyer> = fc.record({
   pays: fc.constantFrom(
     "card",
@@ -130,6 +132,18 @@ class History {
     return await truth.correctRefund(last.refundMinor, right);
   }
 
+  /** Enters an order with the payment of another, refunds it, and then restates it as unpaid. Checks law 7. */
+  async buyAsCopy(item: Item, refund: number | "cancel" | "return"): Promise<void> {
+    const { truth, staff } = this;
+    const [reference] = (await new TruePurchase(truth.shop).buy(item)).payments;
+    await truth.buy(item, { reference, truth: { paid: "unpaid" } });
+    await truth.refund(refund);
+    await this.#afterChange("paid", true);
+    await truth.correctPayment();
+    await this.#afterChange("paid", true);
+    assert.equal((await staff.purchase()).balance?.owedBy, truth.owed === 0 ? "nobody" : "buyer");
+  }
+
   async perform(act: Act): Promise<void> {
     await this.#change(act);
     await this.#afterChange(act.transfers, act.isPaidOut);
@@ -190,7 +204,7 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
   let evenShop: Shop | undefined;
   const property = fc.asyncProperty(
     items,
-    ways,
+    fc.oneof({ weight: 5, arbitrary: ways }, { weight: 1, arbitrary: copies }),
     fc.array(acts, { minLength: 2, maxLength: 8 }),
     fc.constantFrom("card", "cash", "nothing"),
     async (item, way, drawn, pays) => {
@@ -199,7 +213,7 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
       const client = new Client({ url: shop.world.url });
       t.after(() => client.close());
       const history = new History(shop, program, client);
-      await history.truth.buy(item, way);
+      await (typeof way === "string" ? history.truth.buy(item, way) : history.buyAsCopy(item, way.refund));
       for (const act of drawn) await history.perform(act);
       await history.checkUnpaid();
       await history.finish(pays);

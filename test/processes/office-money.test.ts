@@ -454,35 +454,32 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     assert.equal((await save("Correct")).returnableMinor?.[1] ?? 5_400, 5_400);
   });
 
-  await t.test(
-    "a telephone order's copy is warned of, listed, and shares no payment once it is unpaid",
-    async () => {
-      const first = await api("POST", "orders", { ...teapot, reference: "pi_phone" });
-      await enter("orders", "Create order", {});
-      await pays("provider");
-      await field("Payment's id").fill("pi_phone");
-      await pick("Items", "Teapot");
-      await field("Tax on Teapot").selectOption("VAT 19%, included");
-      const warning = new RegExp(`Order #${first.number} already has this payment's id`);
-      assert.match(await review(), warning);
-      const { number } = await save("Create order");
-      await api("POST", `orders/${number}/cancel`);
-      await page.getByRole("link", { name: "Unsettled" }).click();
-      await page
-        .getByRole("row", {
-          name: new RegExp(`#${number} Refunds .* the same payment is on #${first.number}`),
-        })
-        .waitFor();
-      await assertAccessible(page, "unsettled money");
-      await enter(`orders/${number}`, "Edit payment", {});
-      assert.match(await review("a payment"), warning);
-      await pays("unpaid");
-      await review();
-      await save("Save");
-      await unsettled.getByText("the same payment").waitFor({ state: "detached" });
-      assert.deepEqual((await api("GET", `orders/${first.number}/purchase`)).sharedWith, []);
-    },
-  );
+  await t.test("a telephone order's copy is warned of, listed, and resolved as not paid", async () => {
+    const first = await api("POST", "orders", { ...teapot, reference: "pi_phone" });
+    await enter("orders", "Create order", {});
+    await pays("provider");
+    await field("Payment's id").fill("pi_phone");
+    await pick("Items", "Teapot");
+    await field("Tax on Teapot").selectOption("VAT 19%, included");
+    const warning = new RegExp(`Order #${first.number} already has this payment's id`);
+    assert.match(await review(), warning);
+    const { number } = await save("Create order");
+    await api("POST", `orders/${number}/cancel`);
+    await page.getByRole("link", { name: "Unsettled" }).click();
+    await page
+      .getByRole("row", {
+        name: new RegExp(`#${number} Refunds .* the same payment is on #${first.number}`),
+      })
+      .waitFor();
+    await assertAccessible(page, "unsettled money");
+    await enter(`orders/${number}`, "Edit payment", {});
+    assert.match(await review("a payment"), warning);
+    await pays("unpaid");
+    await review();
+    await save("Save");
+    await unsettled.waitFor({ state: "detached" });
+    assert.deepEqual((await api("GET", `orders/${first.number}/purchase`)).sharedWith, []);
+  });
 
   await t.test(
     "a difference in cash can be unmarked, and its failed transfer is named until it is settled",

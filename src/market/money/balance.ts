@@ -113,9 +113,12 @@ const digestsOf = (states: States): readonly number[] =>
   states.flatMap((state) => currentDigest(state) ?? []);
 
 /** The balance while no payout program has compared the present figures with the provider's. */
-function recordedBalance(states: States): Balance {
+function recordedBalance({ states, blockedPayments = [] }: PurchaseOrders): Balance {
   const [{ debtMinor, refundsMinor }, named] = [replayEntries(states), digestsOf(states)];
-  const refundedEarlier = statesBeforeStatements(states).filter(mayProviderHaveRefunded).flatMap(digestsOf);
+  const refundedEarlier = statesBeforeStatements(states)
+    .filter(mayProviderHaveRefunded)
+    .flatMap(digestsOf)
+    .filter((digest) => !blockedPayments.includes(digest));
   // The refunds of a payment that a correction has removed may have reached the buyer or a stranger.
   if (refundedEarlier.some((digest) => !named.includes(digest))) return unknown;
   const unconfirmed: Balance = { ...unknown, providerRefundsMinor: refundsMinor };
@@ -132,7 +135,8 @@ function reportedDebt({ outcome, amountMinor }: Outcome): number | undefined {
 }
 
 /** `isShared` says whether an order of another purchase names one of this purchase's payments. */
-export function balanceOf({ states, missingOrders }: PurchaseOrders, isShared: boolean): Balance {
+export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance {
+  const { states, missingOrders } = purchase;
   if (states[0]?.order.side === "sell") return nobody;
   const [settlement, payout] = [lastSettlementByHand(states), latestOutcome(states)];
   if (settlement !== undefined)
@@ -142,12 +146,12 @@ export function balanceOf({ states, missingOrders }: PurchaseOrders, isShared: b
   const isInDoubt = (state: OrderState): boolean =>
     droppedSharerOf(state) !== undefined || owedAmount(state) > 0;
   if (isShared || missingOrders.length > 0 || states.some(isInDoubt)) return unknown;
-  if (payout === undefined) return recordedBalance(states);
+  if (payout === undefined) return recordedBalance(purchase);
 
   const compared = statesBefore(states, payout.position);
   // A purchase that was not paid through the provider has no payment for a program to find.
   if (payout.reason === "no-payment" && !(usesProvider(compared) && usesProvider(states)))
-    return recordedBalance(states);
+    return recordedBalance(purchase);
   const debtMinor = reportedDebt(payout);
   if (debtMinor === undefined) return unknown;
   const isExplained = debtMinor === replayEntries(compared).debtMinor;
@@ -155,7 +159,7 @@ export function balanceOf({ states, missingOrders }: PurchaseOrders, isShared: b
   if (payout.current)
     return debtMinor > 0 && !isExplained && hasUnstatedPayment(states) ? unknown : balanceWith(debtMinor);
   // If the program found what the records do not explain, such as a failed transfer, only its next outcome can tell.
-  return isExplained ? recordedBalance(states) : unknown;
+  return isExplained ? recordedBalance(purchase) : unknown;
 }
 
 /**

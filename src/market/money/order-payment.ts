@@ -29,6 +29,13 @@ export function currentDigest(history: OrderHistory, before?: number): number | 
     : referenceDigest(reference);
 }
 
+/** Whether the order has named its present payment without a break since before `position`. */
+export const hasPaymentSince = (history: OrderHistory, position: number): boolean =>
+  history.order.position < position &&
+  eventsOfKind(history, "payment-changed").every(
+    (event) => event.position < position || event.digest === currentDigest(history, position),
+  );
+
 /** Whether staff have ever named this payment as the order's, even if they have named another since. */
 export const wasCorrectedTo = (history: OrderHistory, reference: string): boolean =>
   eventsOfKind(history, "payment-changed").some(({ digest }) => digest === referenceDigest(reference));

@@ -30,6 +30,8 @@ export interface PurchaseOrders {
   readonly states: readonly OrderState[];
   /** Orders that a restore has dropped, or that exceed the limit. */
   readonly missingOrders: readonly OrderNumber[];
+  /** Digests of former payments that another purchase has named since before this one's first refund, which blocked payouts. */
+  readonly blockedPayments?: readonly number[];
 }
 
 /** Follows the exchanges of an order in both directions. */

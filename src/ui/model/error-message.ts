@@ -16,7 +16,7 @@ export const apiKeyRefusedMessage =
 const busyMessage = "The market does not answer at the moment. Try again in a few seconds.";
 
 const messagesByReason: Readonly<Record<string, string>> = {
-  unavailable: busyMessage,
+  unavailable: `${busyMessage} If Bazaar is being upgraded, try again once that is finished.`,
   "too-many-requests": busyMessage,
   "outcome-unknown": unknownOutcomeMessage,
   internal: unknownOutcomeMessage,
@@ -62,9 +62,6 @@ const withFormLabels = (message: string): string =>
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
 
 export function userFacingErrorMessage({ reason = "", message }: ApiError): string {
-  // This refusal has the reason of a busy market, but lasts until the upgrade is finished.
-  if (reason === "unavailable" && message.startsWith("The market does not support"))
-    return "This is possible only once the upgrade of Bazaar is finished. Nothing was saved, so try again then.";
   const [first = "", ...others] = withFormLabels(message).split(/(?<=[.?]) (?=[A-Z`])/);
   return (
     messagesByReason[reason] ??

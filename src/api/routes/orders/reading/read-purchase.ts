@@ -2,12 +2,18 @@
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { changesAsOf } from "../../../../market/changes/order-changes.ts";
 import { type Balance, balanceOf } from "../../../../market/money/balance.ts";
-import { currentReference } from "../../../../market/money/order-payment.ts";
+import { refundSteps } from "../../../../market/money/order-amounts.ts";
+import {
+  currentReference,
+  hasPaymentSince,
+  referenceDigest,
+} from "../../../../market/money/order-payment.ts";
 import {
   collectPurchase,
   numbersOf,
   type PurchaseOrders,
   sharersMax,
+  statesBeforeStatements,
 } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { connectorsSince } from "../../../../market/versions.ts";
@@ -21,22 +27,36 @@ export const referencesOf = (states: readonly OrderState[]): readonly string[] =
  * Leaves out what happened after the reads began, so that orders that are read one by one show the same moment.
  * `loaded` is the named order, if the caller has read it already.
  */
-export const readPurchase = (
+export async function readPurchase(
   reads: TableReads,
   named: OrderNumber,
   loaded?: OrderState,
-): Promise<PurchaseOrders> =>
-  collectPurchase(named, async (number) => {
+): Promise<PurchaseOrders> {
+  const purchase = await collectPurchase(named, async (number) => {
     const state = loaded?.order.number === number ? loaded : await reads.order(number);
     if (state === undefined || state.order.position > reads.position) return undefined;
     return { order: state.order, ...changesAsOf(state, reads.position) };
   });
+  const { states } = purchase;
+  const [current, blockedPayments] = [referencesOf(states), [] as number[]];
+  for (const id of referencesOf(statesBeforeStatements(states).flat())) {
+    if (current.includes(id)) continue;
+    const firstRefund = Math.min(...states.flatMap((state) => refundSteps(state)[0]?.position ?? []));
+    const sharers = await readSharers(reads, purchase, [id], firstRefund);
+    if (sharers.length > 0) blockedPayments.push(referenceDigest(id));
+  }
+  return { ...purchase, blockedPayments };
+}
 
-/** Finds up to `sharersMax` orders of other purchases that name a payment of this one, oldest first. */
+/**
+ * Finds up to `sharersMax` orders of other purchases that name a payment of this one, oldest first. With `since`, they
+ * must have named it since before that position.
+ */
 export async function readSharers(
   reads: TableReads,
   { states }: PurchaseOrders,
   references = referencesOf(states),
+  since = Number.POSITIVE_INFINITY,
 ): Promise<readonly OrderNumber[]> {
   const [own, sharers] = [numbersOf(states), new Set<OrderNumber>()];
   const isPayment = reads.hasRules(connectorsSince);
@@ -44,6 +64,7 @@ export async function readSharers(
     const selection = { reference, ...(isPayment && { isPayment }) };
     for await (const { orders } of reads.newestOrders(selection, own.length + sharersMax)) {
       for (const state of orders) {
+        if (!hasPaymentSince(state, since)) continue;
         const { order } = state;
         const namesIt = order.side === "buy" && (isPayment || currentReference(state) === reference);
         if (namesIt && order.position <= reads.position && !own.includes(order.number))
