@@ -7,6 +7,7 @@ import { present } from "../../src/lib/assert.ts";
 import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
 import {
   acknowledgeWarnings,
+  deleteArchiveNotes,
   openArchiveNotes,
   readUnacknowledgedWarnings,
 } from "../../src/storage/archive/shipping/local-notes.ts";
@@ -73,6 +74,29 @@ for (const kind of ["copy", "restore"] as const)
     }
     await world.run(other, ["sold", "archive"]);
     assert.match(`${await findStartupRefusal(market.path, world.archive)}`, /has sales that the market/);
+  });
+
+for (const decision of ["continue", "acknowledge"])
+  test(`hosts that lose their notes at each start warn until the operator's ${decision}`, async (t) => {
+    const { world, market, replaceKey, fork, startWarns, choose } = await setUp(t);
+    const notes = openArchiveNotes(market.path);
+    const replaceHost = async (): Promise<void> => {
+      await world.run(market, ["idle", "archive"]);
+      await deleteArchiveNotes(market.path);
+    };
+    await replaceKey();
+    assert.equal(await startWarns(), true);
+    await fork();
+    await replaceHost();
+    assert.equal(await startWarns(), true);
+    if (decision === "continue") await replaceHost().then(() => choose(decision));
+    else
+      assert.match(
+        `${(await acknowledgeWarnings(notes))[0]?.advice}`,
+        /recover.*skip that if .* test copy's, or has been removed/s,
+      );
+    await replaceHost();
+    assert.equal(await startWarns(), false);
   });
 
 for (const action of ["restore-archive", "restore-log"])

@@ -20,6 +20,7 @@ import { readForkNote } from "../shipping/fork-note.ts";
 import { hasRecentFork } from "../timelines/ancestry.ts";
 import { indexOfMark, markOf } from "../timelines/marks.ts";
 import {
+  clearVerdict,
   compareForNewMarket,
   compareOtherFolder,
   compareOwnFolder,
@@ -28,6 +29,7 @@ import {
   isSeparateShop,
   type LocalData,
   nothingMissingVerdict,
+  openArchivedMarket,
   uncheckedVerdict,
 } from "./compare-folder.ts";
 import { listArchiveEnd } from "./compare-log.ts";
@@ -126,11 +128,12 @@ function toFinding(folder: MarketFolder, of: "own" | "other", outcome: Compariso
 async function readAccepted(
   { notes, data }: ComparisonContext,
   own: OwnHistory | undefined,
+  options?: { readonly skipsUndecided: boolean },
 ): Promise<string[]> {
   const accepted = maxPerKey([
     await readAcceptedLosses(notes),
     // What the closest history gave up after it forked from this log is not given up here.
-    own && !own.isForked ? await readAcceptedLosses(own.objects).catch(() => ({})) : {},
+    own && !own.isForked ? await readAcceptedLosses(own.objects, options).catch(() => ({})) : {},
     ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
   ]);
   return Object.entries(accepted).map(([id, index]) => `${id}@${index}`);
@@ -168,8 +171,12 @@ async function examineOwnFolder(
     return await examineOwnFolder({ ...comparison, isThorough: true }, whole, data);
   const findings = [toFinding(own, "own", outcome)];
   const siblings = histories.filter((each) => each !== own);
-  const accepted = siblings.length > 0 ? await readAccepted(comparison, { ...own, ...outcome }) : [];
-  const agreed = { ...informed, ignored: [...informed.ignored, ...accepted] };
+  if (siblings.length === 0) return findings;
+  const readGivenUp = async (skipsUndecided: boolean): Promise<readonly string[]> => [
+    ...informed.ignored,
+    ...(await readAccepted(comparison, { ...own, ...outcome }, { skipsUndecided })),
+  ];
+  const agreed = { ...informed, ignored: await readGivenUp(false), decided: await readGivenUp(true) };
   const candidates = outcome.isForked ? histories : siblings;
   for (const sibling of siblings) {
     const examined = examineSibling(agreed, sibling, own, data, candidates);
@@ -210,9 +217,12 @@ async function examineOwnHistory(
   return { ...outcome, ...(isAcknowledged && { verdict: nothingMissingVerdict }), end, acceptWhole };
 }
 
-/** Counts what another history of this market has sold since it forked from the local one. */
+/**
+ * Counts what another history of this market has sold since it forked from the local one. `decided` is `ignored` without
+ * what only another host has passed over, and warned of.
+ */
 async function examineSibling(
-  comparison: ComparisonContext,
+  comparison: ComparisonContext & { readonly decided: readonly string[] },
   folder: MarketFolder,
   own: MarketFolder,
   data: LocalData,
@@ -224,16 +234,19 @@ async function examineSibling(
   const inLog = data.replicas.length > 0 ? (await closestToLogs([folder], data.replicas)).sharedThrough : 0;
   const isShared = (mark: string): boolean =>
     mine.marks.has(mark) && (inLog === 0 || indexOfMark(mark) <= inLog);
-  const accepted = Math.min(
-    end,
-    lastIgnoredIndexOfHistory(comparison.ignored, folder, end, isShared, candidates),
-  );
+  const lastNamed = (names: readonly string[]): number =>
+    Math.min(end, lastIgnoredIndexOfHistory(names, folder, end, isShared, candidates));
+  const [accepted, decided] = [lastNamed(comparison.ignored), lastNamed(comparison.decided)];
   const acceptedIndex = Math.max(accepted, (await readFolderNote(comparison.notes, folder)).clearThrough);
   const outcome = { end, ...(accepted > 0 && { accepted }) };
-  if (end <= acceptedIndex) return { ...outcome, verdict: nothingMissingVerdict };
+  if (end <= acceptedIndex && decided === accepted) return { ...outcome, verdict: nothingMissingVerdict };
   const sharedIndex = inLog || (await lastCommonIndex(mine, theirs));
-  const { verdict } = await compareOwnFolder(folder, listed, data, true, { sharedIndex, acceptedIndex });
-  return { ...outcome, verdict };
+  if (end > acceptedIndex) {
+    const { verdict } = await compareOwnFolder(folder, listed, data, true, { sharedIndex, acceptedIndex });
+    if (verdict.kind !== "clear" || decided === accepted) return { ...outcome, verdict };
+  }
+  const undecidedAfter = Math.max(sharedIndex, decided);
+  return { ...outcome, verdict: await clearVerdict(await openArchivedMarket(folder), undecidedAfter, 0) };
 }
 
 /** Examines the archive folders of other markets. The result's first element is about the archive as a whole. */

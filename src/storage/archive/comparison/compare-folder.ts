@@ -66,7 +66,7 @@ export const nothingMissingVerdict: FolderVerdict = { kind: "clear" };
  * The verdict on a history without missing sales. The market lacks the entries after `index` from the time `fromMs` on,
  * or none if that is `undefined`.
  */
-async function clearVerdict(
+export async function clearVerdict(
   archive: ArchivedMarket,
   index: number,
   fromMs: number | undefined,
@@ -94,7 +94,7 @@ function unknownSalesVerdict(
   return { kind: "missing", sales: { ...replayed, orders: 0, holds: 0, others: 0, untilMs, problem } };
 }
 
-const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
+export const openArchivedMarket = async ({ objects }: MarketFolder): Promise<ArchivedMarket> => ({
   objects,
   inventory: await listArchiveInventory(objects),
 });

@@ -1,7 +1,8 @@
 /**
  * Notices a related history that has no sales that the market lacks, but other changes, such as a revoked key or a new
  * price. It may be a test copy's, so it never refuses a start. Instead it is *undecided*: a warning stays until the
- * operator restores it or gives it up. Later comparisons skip what was compared, so only that warning remembers it.
+ * operator restores it or gives it up. Later comparisons skip what was compared, so that warning remembers it, and for
+ * new hosts a record in the archive does (shipping/accepted.ts).
  */
 import type { ArchiveWarning } from "../../../protocol/archive.ts";
 import { recoverAdvice } from "../../../protocol/recovery-advice.ts";
@@ -16,7 +17,8 @@ import { indexOfMark, markOf } from "../timelines/marks.ts";
 import { lastIgnoredIndex } from "./ignored.ts";
 
 /** What this file needs of a comparison's finding. */
-interface ComparedHistory extends Partial<MarketFolder> {
+interface ComparedHistory extends Partial<Omit<MarketFolder, "timeline">> {
+  readonly timeline?: { readonly marks: ReadonlySet<string> };
   readonly of: string;
   readonly verdict: { readonly kind: string; readonly lastChange?: string | undefined };
 }
@@ -54,7 +56,7 @@ export function changeWarning({ location, verdict }: ComparedHistory): ArchiveWa
   return {
     title: "has changes that this market lacks",
     meaning: `${location} has changes other than sales. If this market's data was put back, its stock and prices may be outdated, revoked keys may work, and erased customers may be back.`,
-    advice: `${recoverAdvice} Give it this host's data directory. You may skip that if the history was a test copy's, or has been removed.`,
+    advice: `${recoverAdvice} You may skip that if the history was a test copy's, or has been removed.`,
     accepts: { id: verdict.lastChange, index: indexOfMark(verdict.lastChange) },
   };
 }
@@ -83,7 +85,10 @@ export async function withdrawChangeWarnings(
 }
 
 /** The marks of this host's warnings about the history, by the key of each warning. */
-async function readWarnedMarks(notes: MarketObjects, history: ComparedHistory): Promise<Map<string, string>> {
+export async function readWarnedMarks(
+  notes: MarketObjects,
+  history: Omit<ComparedHistory, "verdict">,
+): Promise<Map<string, string>> {
   const marks = new Map<string, string>();
   for (const [key, { accepts }] of await readUnacknowledgedWarnings(notes)) {
     if (accepts === undefined || !key.includes(changeWarningPrefix)) continue;
@@ -108,7 +113,10 @@ async function isGivenUp(
 }
 
 /** The history's marks, at least from the index `from` on. There are none if the archive cannot be read. */
-async function listMarks({ timeline, objects }: ComparedHistory, from: number): Promise<ReadonlySet<string>> {
+async function listMarks(
+  { timeline, objects }: Partial<ComparedHistory>,
+  from: number,
+): Promise<ReadonlySet<string>> {
   return (
     timeline?.marks ?? new Set(objects && (await listSegments(objects, from).catch(() => [])).map(markOf))
   );

@@ -12,6 +12,7 @@ import { describeOrderCount } from "../reading/market-summary.ts";
 import { readAcceptedLosses, writeAcceptedLoss } from "../shipping/accepted.ts";
 import { updateForkNote } from "../shipping/fork-note.ts";
 import { raiseWarning, withdrawWarning } from "../shipping/local-notes.ts";
+import { indexOfMark } from "../timelines/marks.ts";
 import { listTimelines, timelineWithMark } from "../timelines/timelines.ts";
 import {
   type ComparisonContext,
@@ -22,7 +23,7 @@ import {
 import type { FolderVerdict, LocalData } from "./compare-folder.ts";
 import { readFolderNote, readStartNote, writeFolderNote } from "./comparison-notes.ts";
 import { hasSales, type MissingSales, type SalesCount } from "./missing-sales.ts";
-import { changeWarning, changeWarningPrefix } from "./other-changes.ts";
+import { changeWarning, changeWarningPrefix, readWarnedMarks } from "./other-changes.ts";
 
 export function describeMissingSales(sales: SalesCount & Partial<MissingSales>): string {
   const { orders, holds, others, untilMs, problem } = sales;
@@ -146,7 +147,12 @@ async function shareAcceptedLosses(
   const timelines = await listTimelines(whole.objects);
   const objects = (timelines.length === 0 ? whole : timelineWithMark(timelines, mark))?.objects;
   if (objects === undefined) return;
-  const shared = await readAcceptedLosses(objects);
-  for (const [id, index] of accepted)
-    if (index > (shared[id] ?? 0)) await writeAcceptedLoss(objects, id, index);
+  const decided = await readAcceptedLosses(objects, { skipsUndecided: true });
+  for (const [id, index] of accepted) {
+    if (index <= (decided[id] ?? 0)) continue;
+    const timeline = timelines.find(({ marks }) => marks.has(id));
+    const warned = timeline && (await readWarnedMarks(comparison.notes, { id, of: "other", timeline }));
+    const isUndecided = [...(warned?.values() ?? [])].some((each) => indexOfMark(each) <= index);
+    await writeAcceptedLoss(objects, id, index, { isUndecided });
+  }
 }
