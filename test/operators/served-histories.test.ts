@@ -2,7 +2,7 @@
 // Needs its own process, because it reuses store threads regardless of BAZAAR_TEST_DEPTH.
 
 import assert from "node:assert/strict";
-import { globSync, mkdirSync, rmSync, truncateSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import Database from "better-sqlite3";
@@ -13,6 +13,7 @@ import type { Command } from "../../src/app/schema.ts";
 import { accessSettingsOf } from "../../src/features/access/tables.ts";
 import { webhooksTable } from "../../src/features/webhooks/tables.ts";
 import { present } from "../../src/lib/assert.ts";
+import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
 import { fullTest, longTest } from "../../src/lib/depth.test-support.ts";
 import { orderNumber } from "../../src/lib/units.ts";
 import { rowsOf } from "../../src/market/state/market.ts";
@@ -206,7 +207,8 @@ longTest(
     for (const outside of [1, Date.now()])
       await assert.rejects(
         runRecover(market.path, world.archive, { untilMs: outside }),
-        /can be restored to/,
+        ({ message, advice }: CommandFailure) =>
+          /can be restored to.* reaches from \S+ to /.test(`${message} ${advice}`),
       );
     const { path, state, text } = await choose(market.path, "restore-archive served +2 -2", {
       untilMs,
@@ -339,6 +341,25 @@ async function goBack(
   return said.join("\n");
 }
 
+test("a refund in a third timeline is announced and listed, also after that timeline was given up", async (t) => {
+  const { world, market, snapshot, choose } = await setUp(t);
+  await commit(market, refund(0));
+  await world.run(market, ["archive"]);
+  await choose(snapshot.path, "continue +2 -0");
+  // Both refunds get the same position. The first restore reads the forked folder, and the second one a folder beside it.
+  for (const change of [refund(1), buy(51, "bob")]) {
+    const untilMs = await nextDistinctTimeMs();
+    await commit(snapshot, change);
+    await world.run(snapshot, ["idle", "idle", "archive"]);
+    const { text } = await runRecover(snapshot.path, world.archive, { untilMs });
+    assert.match(await goBack(world, snapshot, { untilMs }), /refunded twice.*: 1, such as order 0/);
+    assert.equal((await inspect(snapshot.path)).refunded, "1");
+    const listed = JSON.parse(readFileSync(join(snapshot.path, "not-carried.jsonl"), "utf8"));
+    assert.partialDeepStrictEqual(listed, { order: 0, kind: "order-refunded", reason: "other-timeline" });
+    assert.ok(text.includes(`Cannot carry over shipments and refunds from ${listed.history}.`), text);
+  }
+});
+
 longTest(
   "a second undo removes a webhook once, and keeps the access of the history that served last",
   async (t) => {
@@ -421,6 +442,12 @@ for (const second of ["intact", "forked", "pruned", "unreadable"] as const)
           "a way back",
         );
         await assert.rejects(choose(choice), /Nothing was restored, because the erasures/);
+      }
+      if (second === "intact") {
+        const { text } = await runRecover(market.path, world.archive);
+        assert.match(text, /stock and prices become those of the restored one/);
+        const counts = `${basename(erasing)}  \\d customer-erased, 1 key-changed`;
+        assert.match(text, new RegExp(`cannot be undone. If one was a test.*--undo ID.*${counts}`, "s"));
       }
       await goBack(world, market, { undo }, original);
       // Bob had no order in the history that erased him, so only its log names him.

@@ -226,7 +226,10 @@ test("`status` of a stopped market names its newer restore, also before that has
   assert.equal(await up(market), "started");
   assert.match(`${await stoppedMarketAdvice(market.path, [])}`, /^Start the market again/);
   await world.run(await world.restore(folder, folder.moments[0]), ["archive"]);
-  assert.match(`${await stoppedMarketAdvice(market.path, [])}`, /has a newer restore.*BAZAAR_DATA/);
+  assert.match(
+    `${await stoppedMarketAdvice(market.path, [])}`,
+    /has a newer restore.*BAZAAR_DATA.*give to --config/,
+  );
 });
 
 test("`bazaar up` refuses to start a restored copy of a market if the original has taken another order since the restore", async (t) => {

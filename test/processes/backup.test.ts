@@ -107,6 +107,7 @@ test("a backup taken under load and during a failover restores every order ackno
   const restored = await bazaar("restore", file, "--data", directory);
   assert.equal(restored.code, 0, restored.stderr);
   assert.match(restored.stderr, /customers who were erased after 2.* Erase them again/);
+  assert.match(restored.stdout, /Settings are not restored.*BAZAAR_DATA.*give to --config/);
   const next = await startMarket(t, { catalogs: 1, prepare: (data) => renameSync(directory, data) });
   assert.ok(
     (await exportOrdersThrough(next, "order-1", position)) === before,

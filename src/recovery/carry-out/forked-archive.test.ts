@@ -172,6 +172,24 @@ test("MARKET@INDEX gives up no later history of another market that ends at that
   assert.deepEqual((await missing(restored, word)).sort(), [2, 3]);
 });
 
+test("a restore warns of the order numbers in a forked folder, until its histories are given up", async (t) => {
+  const { location, output, shop, create } = await setUp(t);
+  const [restored, copy] = [await (await restoreOf(t, shop, create("b"))).archive(), shop.copy()];
+  await shop.sell(1).archive();
+  await (await copy.start()).sell(1).archive();
+  const countWarnings = async (): Promise<number> => {
+    const said: string[] = [];
+    const recorded = { ...output, say: (line: string) => said.push(line) };
+    const path = join(location, restored.origin.cluster);
+    await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
+    return said.filter((line) => line.includes("may reuse its order numbers")).length;
+  };
+  assert.equal(await countWarnings(), 2);
+  for (const { id, timeline } of await listHistoriesAt(location, shop.origin.cluster))
+    await writeAcceptedLoss(restored.objects, id, present(timeline, "a timeline").end);
+  assert.equal(await countWarnings(), 0);
+});
+
 test("a log that was set back does not inherit the loss of another market's orders", async (t) => {
   const { shop, create, missing } = await setUp(t);
   const [trial, older] = [await restoreOf(t, shop, create("b")), shop.copy()];

@@ -191,9 +191,22 @@ async function openArchiveSource(
         dropped = files.finish(restore.scratch, shared);
       };
       const accepted = await readAcceptedLosses(archive.objects);
-      const related = await findRelatedHistories(location, origin, accepted, warn, served?.archived?.id);
+      const { related, forked } = await findRelatedHistories(
+        location,
+        origin,
+        accepted,
+        warn,
+        served?.archived?.id,
+      );
       const filled = await fillFromArchive(
-        { ...restore, related: related.map(track), accepted, dropped: files, onNewest },
+        {
+          ...restore,
+          related: related.map(track),
+          forked: forked.map(track),
+          accepted,
+          dropped: files,
+          onNewest,
+        },
         copy,
         store,
       );

@@ -60,7 +60,10 @@ export interface UncarriedChange {
     | "not-written-off"
     | "written-off-elsewhere"
     | "not-undone"
-    | "possible-duplicate";
+    | "possible-duplicate"
+    | "other-timeline";
+  /** The location of the history that has the change, if that is a timeline of a forked folder. */
+  readonly history?: string;
 }
 
 export const originalPosition = (row: ChangeRow): Position => positionBeforeRestore(row) ?? row.position;

@@ -16,7 +16,7 @@ import {
   maxPerKey,
   rangesContain,
 } from "../../storage/archive/reading/position-ranges.ts";
-import type { RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
+import type { NamedHistory, RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
 import {
   type ArchivedMarket,
   findIntactCopy,
@@ -31,6 +31,7 @@ import { refuseShippedRequests } from "./carried-requests.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { keepPaymentsShared } from "./dropped-payments.ts";
 import { repeatErasures } from "./erasures.ts";
+import { addChangesOfForkedFolders } from "./forked-folders.ts";
 import {
   type GivenUpHistory,
   type HistoryReadOptions,
@@ -52,6 +53,8 @@ export interface ArchiveRestoreOptions extends HistoryReadOptions {
   /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
   readonly related?: readonly RelatedHistory[];
+  /** The related histories in forked folders, whose changes are only compared (forked-folders.ts). */
+  readonly forked?: readonly NamedHistory[];
   readonly served?: ServedHistory | undefined;
   /** Whether `archive` was made only for this restore, so that its end says nothing about the market's archive. */
   readonly isTemporary?: boolean | undefined;
@@ -153,7 +156,13 @@ export async function fillFromArchive(
   if (histories.length > 0) await applyRestoreCommands(restored, endImport(restored.market));
   await applyProtectingCommands(restored, commands);
   const erased = await repeatErasures(restored, erasures);
-  const corrections = await carryOverHistories(restored, due, restore.undo ?? new Set());
+  const { carried, writtenOff } = await carryOverHistories(restored, due, restore.undo ?? new Set());
+  const uncarried = await addChangesOfForkedFolders(
+    restore,
+    restored,
+    restore.forked ?? [],
+    carried.uncarried,
+  );
   const carriedThrough = maxPerKey(histories.map(({ ranges }) => ranges));
   return {
     state: marketState(restored.market),
@@ -161,7 +170,8 @@ export async function fillFromArchive(
     restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
     atMs: moment.atMs,
     kept: [...commands, ...erased].map(({ kind }) => kind),
-    ...corrections,
+    carried: { ...carried, uncarried },
+    writtenOff,
     isComplete,
   };
 }

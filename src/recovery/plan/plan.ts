@@ -161,7 +161,7 @@ const localSourceOf = ({ disk, contents }: Facts): "disk" | "log" =>
   disk === "ahead-of-log" || !contents.log ? "disk" : "log";
 
 /** Whether the operator has named the history in `--undo`, and so declared it a test copy's. */
-const isDeclaredTest = ({ id }: History, { undo = [] }: Facts): boolean =>
+export const isDeclaredTest = ({ id }: History, { undo = [] }: Facts): boolean =>
   undo.flatMap((value) => value.split(",")).some((word) => word.trim() === id);
 
 export function planRecovery(facts: Facts): Plan {

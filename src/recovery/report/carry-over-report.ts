@@ -16,6 +16,8 @@ const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
   undone: "can be shipped or refunded again because of --undo",
   conflict: "have conflicting changes, of which only a part could be recorded",
   "beyond-damage": "may have been shipped or refunded after the damaged part of the archive",
+  "other-timeline":
+    "can be shipped or refunded twice, because another timeline changed them (unless that was a test copy)",
   "not-written-off": "have shipped more units than the restored stock had",
   "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
   "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",
@@ -57,6 +59,7 @@ export async function reportCarriedOver(
       : ["A part of the archive could not be read, so its shipments and refunds are unknown."]),
     ...riskSummary(uncarried, "beyond-damage"),
     ...riskSummary(uncarried, "conflict"),
+    ...riskSummary(uncarried, "other-timeline"),
     ...riskSummary(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
     ...reasonsToReview.flatMap((reason) => riskSummary(uncarried, reason)),
   ];

@@ -10,12 +10,14 @@ import {
   hasDefiniteMissingSales,
 } from "../../storage/archive/comparison/record-findings.ts";
 import { mayHaveSold } from "../../storage/archive/reading/earlier-markets.ts";
+import { parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { describeOrderCount, formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
 import {
   type Choice,
   canContinue,
   type Facts,
+  isDeclaredTest,
   isDisputed,
   isLocal,
   localSources,
@@ -243,9 +245,24 @@ function explainWaysBack(choices: readonly Choice[], { histories, contents }: Fa
     "The erasures and revocations of these histories are repeated too, which cannot be undone. If one was a test, run this command with --undo ID to get new choices:";
   return [
     "If you give up the present history, stock and prices become those of the restored one, and the dropped orders are listed.",
-    "Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name.",
+    "Revocations and erasures stay, and so do the kept orders' shipments and refunds that --undo does not name, unless the choice says otherwise.",
     ...(repeated.length > 0 ? [warning, ...repeated] : []),
   ];
+}
+
+/** The sources that may have shipped or refunded a kept order, and from which the restore cannot carry that over. */
+function listUncarriedSources(choice: Choice, facts: Facts): readonly string[] {
+  const [{ action, served = "", ignores = [] }, source] = [choice, sourceOf(choice)];
+  if (!action.startsWith("restore")) return [];
+  const tests = facts.histories.filter((each) => isDeclaredTest(each, facts)).map(({ location }) => location);
+  return Object.entries(facts.contents).flatMap(([other, { others, shared }]) => {
+    const sharesOrders = (shared[source]?.orders ?? 0) > 0;
+    const hasOwnChanges = [source, served].every((read) => others > (shared[read]?.others ?? 0));
+    // Besides `served`, a restore carries over only from the unforked folders beside an archived source.
+    const isInForkedFolder = parseTimelineLocation(other).folder !== other;
+    const isUnread = isInForkedFolder || (ignores.includes(other) && [source, other].some(isLocal));
+    return sharesOrders && hasOwnChanges && isUnread && !tests.includes(other) ? other : [];
+  });
 }
 
 function describeChoice(choice: Choice, survey: Survey): string {
@@ -281,6 +298,10 @@ function describeChoice(choice: Choice, survey: Survey): string {
           `Brings back ${countWithNoun(revived, "order")} that a restore or a choice dropped. Check their payments before you ship: you may have refunded them.`,
         ]
       : []),
+    ...listUncarriedSources(choice, facts).map(
+      (other) =>
+        `Cannot carry over shipments and refunds from ${sourceName(other)}. If that served customers, compare its orders first, or you may ship or refund twice.`,
+    ),
   ]
     .map((line) => `      ${line}`)
     .join("\n");

@@ -15,9 +15,12 @@ import { parseTimelineLocation } from "./find-market.ts";
 import { listWholeFolders, type MarketFolder, splitIntoHistories } from "./market-summary.ts";
 import { type ArchivedMarket, noFullCopyReason } from "./replay.ts";
 
-export interface RelatedHistory extends ArchivedMarket {
+export interface NamedHistory extends ArchivedMarket {
   readonly id: string;
   readonly location: string;
+}
+
+export interface RelatedHistory extends NamedHistory {
   readonly restorations: readonly Restoration[];
   /**
    * Changes that this related market made up to this Unix time are not carried over. The operator has given them
@@ -33,7 +36,9 @@ export interface RelatedHistory extends ArchivedMarket {
  * folders beside `location`, the argument of `restore`. Returns none unless `location` is one market's folder.
  *
  * `accepted` maps a market's cluster id to the log index up to which the operator has accepted losing that market's
- * sales (shipping/accepted.ts). The history with the id `except` is left out.
+ * sales (shipping/accepted.ts). The history with the id `except` is left out of `related`.
+ *
+ * The histories of one folder use the same positions for different changes, so they are returned apart, as `forked`.
  */
 export async function findRelatedHistories(
   location: string,
@@ -41,10 +46,10 @@ export async function findRelatedHistories(
   accepted: Readonly<Record<string, number>>,
   warn: (message: string) => void,
   except?: string,
-): Promise<readonly RelatedHistory[]> {
+): Promise<{ readonly related: readonly RelatedHistory[]; readonly forked: readonly NamedHistory[] }> {
   const given = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
   const path = given.endsWith(`/${own.cluster}`) ? given : parseTimelineLocation(given).folder;
-  if (!path.endsWith(`/${own.cluster}`)) return [];
+  if (!path.endsWith(`/${own.cluster}`)) return { related: [], forked: [] };
   const parent = dirname(path);
   const unreadable =
     (place: string) =>
@@ -59,20 +64,29 @@ export async function findRelatedHistories(
     unreadable(parent),
   );
   const related: RelatedHistory[] = [];
-  // The histories of one folder use the same positions for different changes, so none are carried over from them.
-  for (const whole of folders.filter(({ id }) => id !== own.cluster))
+  const forked: NamedHistory[] = [];
+  // The source's own folder has other histories only if `location` names one of its timelines.
+  for (const whole of folders.filter(({ id }) => id !== own.cluster || path !== given))
     for (const folder of await splitIntoHistories(whole, true).catch(unreadable(whole.location))) {
-      if (folder.id === except) continue;
+      if (folder.id !== whole.id && folder.location !== given)
+        forked.push(...(await openTimeline(folder, own).catch(unreadable(folder.location))));
+      if (folder.id === except || whole.id === own.cluster) continue;
       const acceptedIndex = accepted[folder.id] ?? 0;
       const opened = await openIfRelated(folder, own, acceptedIndex).catch(unreadable(folder.location));
       if (folder.id === whole.id) related.push(...opened);
       // Up to `acceptedIndex`, an earlier choice has either restored the history or given it up.
       else if (opened.some(({ inventory }) => lastArchivedIndex(inventory) > acceptedIndex))
         warn(
-          `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers, and lack its shipments and refunds. If it served your customers, compare its orders.`,
+          `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers. If it served your customers, compare its orders.`,
         );
     }
-  return related;
+  return { related, forked };
+}
+
+async function openTimeline(folder: MarketFolder, own: MarketOrigin): Promise<readonly NamedHistory[]> {
+  const other = folder.timeline?.cluster === own.cluster ? own : await readArchivedOrigin(folder.objects);
+  if (other === undefined || !areRelated(own, other)) return [];
+  return [{ ...folder, inventory: await listArchiveInventory(folder.objects) }];
 }
 
 async function openIfRelated(

@@ -1,0 +1,82 @@
+/**
+ * The histories of a forked folder use the same positions for different changes, so an origin does not identify a change
+ * there, and a restore cannot carry over from all of them. This file keeps the rest from being lost unnoticed: each of
+ * their shipments and refunds of a kept order is either in the restored market, or listed as not carried over.
+ */
+import { orderNumberOf } from "../../app/carried-changes.ts";
+import { position } from "../../lib/units.ts";
+import { replayInMemory } from "../../storage/archive/reading/market-summary.ts";
+import {
+  lastSharedPosition,
+  type NewestState,
+  readChangesAfter,
+  withNewestState,
+} from "../../storage/archive/reading/newest-state.ts";
+import type { NamedHistory } from "../../storage/archive/reading/related-histories.ts";
+import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import { timeOfChange } from "./fork.ts";
+import type { HistoryReadOptions } from "./given-up-history.ts";
+import {
+  findLaterChanges,
+  findRequestsBeyondDamage,
+  type LaterChange,
+  originalPosition,
+  type UncarriedChange,
+} from "./later-changes.ts";
+
+/** Returns `listed`, followed by the other changes of `histories` that `restored` lacks. Call it after carrying over. */
+export async function addChangesOfForkedFolders(
+  options: HistoryReadOptions,
+  restored: ReplayedMarket,
+  histories: readonly NamedHistory[],
+  listed: readonly UncarriedChange[],
+): Promise<readonly UncarriedChange[]> {
+  const keyOf = ({ order, atMs, kind }: UncarriedChange): string => `${order} ${atMs} ${kind}`;
+  let all = listed;
+  for (const history of histories.filter(({ id }) => !options.undo?.has(id))) {
+    const known = new Set(all.map(keyOf));
+    try {
+      const compare = (end: NewestState) => findLacked(restored, history, end);
+      const newest = history.inventory.copies.at(-1);
+      const small = newest && (await replayInMemory(history, newest));
+      const lacked = await (small ? compare(small) : withNewestState(history, options, compare));
+      all = all.concat(lacked.filter((each) => !known.has(keyOf(each))));
+    } catch (error) {
+      options.warn(
+        `${history.location} cannot be read (${(error as Error).message}), so its shipments and refunds are unknown.`,
+      );
+    }
+  }
+  return all;
+}
+
+async function findLacked(
+  restored: ReplayedMarket,
+  history: NamedHistory,
+  end: NewestState,
+): Promise<readonly UncarriedChange[]> {
+  const shared = await lastSharedPosition(
+    end,
+    async (at, atMs) => (await timeOfChange(restored, at)) === atMs,
+  );
+  const lacked =
+    end.problem === undefined ? [] : [...(await findRequestsBeyondDamage(restored, history, end))];
+  for (const later of await findLaterChanges(restored, end, position(shared))) {
+    const { change, row } = later;
+    if (!(await hasChange(restored, later)))
+      lacked.push({
+        order: orderNumberOf(change),
+        atMs: row.at,
+        kind: change.kind,
+        reason: "other-timeline",
+      });
+  }
+  return lacked.map((each) => ({ ...each, history: history.location }));
+}
+
+/** A carried change keeps its time, which tells it from another history's change with the same origin. */
+async function hasChange(restored: ReplayedMarket, { change, origin, row }: LaterChange): Promise<boolean> {
+  for await (const own of readChangesAfter(restored, position(0), { order: orderNumberOf(change) }))
+    if (originalPosition(own) === origin && own.at === row.at) return true;
+  return false;
+}
