@@ -316,7 +316,7 @@ export const api = featureApi({
     "hold-cannot-grow": {
       status: 409,
       meaning:
-        "Units cannot be added, because the hold lasts longer than this caller may hold units. `secondsLeft` is the caller's limit.",
+        "The shop has made this hold last longer than the caller may reserve units, so the caller cannot add units to it. Put them into a new hold. `secondsLeft` is the longest time for which the caller may reserve units.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>
@@ -331,7 +331,8 @@ export const api = featureApi({
     },
     "too-many-holds": {
       status: 409,
-      meaning: "The market's active holds have reached their limit of 100,000 parts (docs/stock.md#limits).",
+      meaning:
+        "Together, the market's active holds would exceed their limit of 100,000 parts. A part is roughly one line of a hold (docs/reference/stock.md#parts-of-an-order). Try again later, or order without a hold.",
       message: "The market has reached its limit on active holds. Try again later, or order without a hold.",
     },
   },

@@ -125,7 +125,8 @@ export const itemRefusals = {
   },
   "out-of-range": {
     status: 422,
-    meaning: "A stock or a total would exceed its limit.",
+    meaning:
+      "The request would exceed a limit, such as the largest stock of an item or the largest total of an order (docs/reference/limits.md). The error's message says which limit.",
     message: ({ what }) => outOfRangeMessage(what),
   },
   "name-taken": {

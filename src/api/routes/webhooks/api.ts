@@ -274,7 +274,8 @@ export const api = featureApi({
   refusals: {
     "change-not-failing": {
       status: 409,
-      meaning: "The webhook has no such failing change.",
+      meaning:
+        "You asked to retry or skip a change that is not among this webhook's failed deliveries. It may have been delivered or skipped meanwhile.",
       message:
         "This change is not failing; it may have been delivered or skipped meanwhile. `GET /webhooks` lists the failing changes.",
     },

@@ -189,7 +189,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   }),
   route("GET /readyz", {
     summary:
-      "Check that this front-end can take orders now. It must have a session with the order replicas and know a leader that can commit, and its host must not be draining before a stop.",
+      "Check that this front-end can take orders now. The answer is 503 while it is starting, while it knows no leader that can store orders, and when it or its host is about to stop.",
     allow: allowEverybody,
     reply: healthSchema,
     errors: ["unavailable"],
@@ -198,7 +198,7 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
   }),
   route("GET /readyz/rollout", {
     summary:
-      "Check that a rolling upgrade may go on to the next host. This host must be ready, and one of its order replicas must have the market's orders.",
+      "Check that a rolling upgrade may go on to the next host. The answer is 200 if `GET /readyz` succeeds and one of this host's order replicas has all orders placed before the host started.",
     allow: allowEverybody,
     reply: healthSchema,
     errors: ["unavailable"],

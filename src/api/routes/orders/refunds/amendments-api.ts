@@ -214,7 +214,8 @@ export const api = featureApi({
     },
     "refund-exchanged": {
       status: 409,
-      meaning: "The refund was the credit of an exchange, and cannot be corrected or reversed.",
+      meaning:
+        "You cannot correct or reverse this refund, because its amount went towards the new goods of an exchange. Refund or cancel the exchange's new order instead.",
       message: ({ order }) =>
         `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead. If a restore has dropped it, place it again, or pay the buyer the credit by hand.`,
     },
