@@ -32,7 +32,7 @@ import { deleteArchiveNotes, openArchiveNotes } from "../../storage/archive/ship
 import { formatLossCauses } from "../../storage/backup/lost-database.ts";
 import { isDirectoryLocked } from "../../storage/sqlite/file/directory-lock.ts";
 import { type Choice, isDisputed } from "../plan/plan.ts";
-import { withProgress } from "../sources/restore-progress.ts";
+import { type Say, withProgress } from "../sources/restore-progress.ts";
 import { storeAccepted } from "../survey/accepted-losses.ts";
 import type { Survey } from "../survey/survey.ts";
 import { openChoice, requireChoiceStopped } from "./open-choice.ts";
@@ -41,8 +41,6 @@ import { findGrowingHistory } from "./require-stopped.ts";
 import { type RestoreTarget, restoreInto } from "./restore-market.ts";
 import { restoreOnEngine } from "./restore-on-engine.ts";
 import type { RestoreSource } from "./restore-source.ts";
-
-type Say = (line: string) => void;
 
 /**
  * Returns the data directory of the restored market, if the choice is a restore. The caller holds the lock of the data

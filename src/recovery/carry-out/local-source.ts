@@ -53,7 +53,7 @@ export async function writeAsBackup(source: LocalSource): Promise<string> {
   const overwrites = true;
   const output = await openFileOutput(path, overwrites);
   try {
-    await backUpFiles(source, source.origin, output, new AbortController().signal);
+    await backUpFiles(source, source.origin, output);
   } catch (error) {
     await output.discard();
     throw error;
@@ -68,9 +68,7 @@ export async function writeAsArchive(source: LocalSource): Promise<string> {
   const location = join(scratch, "archive");
   mkdirSync(location);
   if (read) await archiveLogTail(location, origin.cluster, read);
-  await seedArchive(location, origin, (copy) =>
-    backUpFiles(source, origin, copy, new AbortController().signal),
-  );
+  await seedArchive(location, origin, (copy) => backUpFiles(source, origin, copy));
   return location;
 }
 

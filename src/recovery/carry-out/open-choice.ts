@@ -7,9 +7,9 @@ import { CommandFailure, exitCodes } from "../../lib/command-line/command-failur
 import { isoTime } from "../../lib/iso-time.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
-import { readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
+import { type NamedHistory, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
-import { type EarlierHistory, refuseUnreadable, type ServedHistory } from "../carry-over/given-up-history.ts";
+import { refuseUnreadable, type ServedHistory } from "../carry-over/given-up-history.ts";
 import { type Choice, isLocal, sourceOf } from "../plan/plan.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
 import type { Survey } from "../survey/survey.ts";
@@ -133,14 +133,14 @@ async function openServedEarlier(
   choice: Choice,
   survey: Survey,
   { progress }: RestoreOutput,
-): Promise<readonly EarlierHistory[] | undefined> {
+): Promise<readonly NamedHistory[] | undefined> {
   const { protects, served } = choice;
   const { histories } = survey.facts;
   // Even an empty list makes the restore erase by name (see `servedEarlier`), as it must for an undecided history.
   if (protects === undefined)
     return histories.some((each) => each.isUndecided && each.location === served) ? [] : undefined;
   const alreadyRead = [sourceOf(choice), served].map((source) => source && archivedPartOf(source, survey));
-  const opened: EarlierHistory[] = [];
+  const opened: NamedHistory[] = [];
   for (const { id, location } of histories) {
     if (!protects.includes(location) || alreadyRead.includes(location)) continue;
     const archive = await findArchivedMarket(location).catch((error) =>

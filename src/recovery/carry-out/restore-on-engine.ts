@@ -56,9 +56,7 @@ export async function restoreOnEngine(
       const replica = replicaId(present(replicas?.[0], "a replica").id);
       const files = { directory: join(directory, orderReplicaName(replica)), identity: { cluster, replica } };
       const origin = originOf(restored, tokenHash);
-      await seedArchive(location, origin, (copy) =>
-        backUpFiles(files, origin, copy, new AbortController().signal),
-      );
+      await seedArchive(location, origin, (copy) => backUpFiles(files, origin, copy));
     }
     const replaced = [record?.cluster, old?.file.cluster, source.origin.cluster].flatMap((id) => id ?? []);
     await recordReplaced(url, cluster, replaced);

@@ -22,7 +22,6 @@ import {
 } from "../../storage/archive/reading/find-market.ts";
 import { withScratchStore } from "../../storage/archive/reading/newest-state.ts";
 import { findRelatedHistories } from "../../storage/archive/reading/related-histories.ts";
-import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import { fillStore } from "../../storage/backup/restore.ts";
@@ -109,7 +108,7 @@ async function openArchiveSource(
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
   const untilMs = until === undefined ? untilNewest : parseUntilFlag(until);
-  const track = <Of extends ArchivedMarket>(of: Of): Of => ({ ...of, ...progress.trackArchive(of) });
+  const track = progress.trackArchive.bind(progress);
   const archive = track(await findArchivedMarket(location));
   const directory = resolve(data);
   const restore: ArchiveRestoreOptions = {

@@ -14,13 +14,21 @@ export interface Fork {
 }
 
 /** The time of the change at this position, if there is one. */
-export async function timeOfChange(history: ReplayedMarket, at: number): Promise<number | undefined> {
+async function timeOfChange(history: ReplayedMarket, at: number): Promise<number | undefined> {
   const { value: row } = await readChangesAfter(history, position(Math.max(0, at - 1))).next();
   return row?.position === at ? row.at : undefined;
 }
 
-const hasChangesAfter = async (history: ReplayedMarket, after: Position): Promise<boolean> =>
-  !(await readChangesAfter(history, after).next()).done;
+/** The position of the last change that both histories have, which is known to be at most `most`. */
+export async function findForkPosition(
+  moment: ReplayedMarket,
+  end: ReplayedMarket,
+  most = Number.POSITIVE_INFINITY,
+): Promise<Position> {
+  const isShared = async (at: Position, atMs: number): Promise<boolean> =>
+    at <= most && (await timeOfChange(moment, at)) === atMs;
+  return position(await lastSharedPosition(end, isShared));
+}
 
 /** `end` is the newest state of `other`. Returns `undefined` if `other` merely continues `moment`, without a fork. */
 export async function findFork(
@@ -28,9 +36,7 @@ export async function findFork(
   other: ArchivedMarket,
   end: ReplayedMarket,
 ): Promise<Fork | undefined> {
-  const forkPosition = position(
-    await lastSharedPosition(end, async (at, atMs) => (await timeOfChange(moment, at)) === atMs),
-  );
+  const forkPosition = await findForkPosition(moment, end);
   const forkMs = (await timeOfChange(moment, forkPosition)) ?? 0;
   // The feed has no log indexes, so find the fork's entry in the other log by its time. That entry is absent if the log
   // is pruned or begins with a restore; the index at which the search began then stands in for it.
@@ -48,8 +54,9 @@ export async function findFork(
   // An entry that both histories have has the same index and time in both.
   const passesRestorePoint =
     otherTimeAtRestoreIndex === moment.market.time && moment.market.position <= end.market.position;
-  if (passesRestorePoint && !(await hasChangesAfter(moment, forkPosition))) return undefined;
-  const [nextOrder = moment.market.nextOrder] = (await summarizeAfter(moment, forkPosition)).orders;
+  const { kinds, orders } = await summarizeAfter(moment, forkPosition);
+  if (passesRestorePoint && kinds.size === 0) return undefined;
+  const [nextOrder = moment.market.nextOrder] = orders;
   return { position: forkPosition, index: index ?? searchAfterIndex, nextOrder };
 }
 

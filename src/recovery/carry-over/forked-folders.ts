@@ -7,14 +7,13 @@ import { orderNumberOf } from "../../app/carried-changes.ts";
 import { position } from "../../lib/units.ts";
 import { replayInMemory } from "../../storage/archive/reading/market-summary.ts";
 import {
-  lastSharedPosition,
   type NewestState,
   readChangesAfter,
   withNewestState,
 } from "../../storage/archive/reading/newest-state.ts";
 import type { NamedHistory } from "../../storage/archive/reading/related-histories.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
-import { timeOfChange } from "./fork.ts";
+import { findForkPosition } from "./fork.ts";
 import type { HistoryReadOptions } from "./given-up-history.ts";
 import {
   findLaterChanges,
@@ -37,8 +36,7 @@ export async function addChangesOfForkedFolders(
     const known = new Set(all.map(keyOf));
     try {
       const compare = (end: NewestState) => findLacked(restored, history, end);
-      const newest = history.inventory.copies.at(-1);
-      const small = newest && (await replayInMemory(history, newest));
+      const small = await replayInMemory(history);
       const lacked = await (small ? compare(small) : withNewestState(history, options, compare));
       all = all.concat(lacked.filter((each) => !known.has(keyOf(each))));
     } catch (error) {
@@ -55,13 +53,9 @@ async function findLacked(
   history: NamedHistory,
   end: NewestState,
 ): Promise<readonly UncarriedChange[]> {
-  const shared = await lastSharedPosition(
-    end,
-    async (at, atMs) => (await timeOfChange(restored, at)) === atMs,
-  );
   const lacked =
     end.problem === undefined ? [] : [...(await findRequestsBeyondDamage(restored, history, end))];
-  for (const later of await findLaterChanges(restored, end, position(shared))) {
+  for (const later of await findLaterChanges(restored, end, await findForkPosition(restored, end))) {
     const { change, row } = later;
     if (!(await hasChange(restored, later)))
       lacked.push({

@@ -5,23 +5,22 @@
 
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { isoTime } from "../../lib/iso-time.ts";
-import { type Position, position } from "../../lib/units.ts";
+import type { Position } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
 import { isLostPosition, type PositionRanges, type Restoration } from "../../protocol/restoration.ts";
 import {
-  lastSharedPosition,
   type NewestState,
   type ScratchOptions,
   withNewestState,
 } from "../../storage/archive/reading/newest-state.ts";
 import { accountedForPositionRanges } from "../../storage/archive/reading/position-ranges.ts";
-import type { RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
+import type { NamedHistory, RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import { type DroppedShipping, findDroppedParcels } from "./dropped-parcels.ts";
 import { type DroppedPayment, findDroppedPayments } from "./dropped-payments.ts";
 import { type Erasure, findErasures } from "./erasures.ts";
-import { findFork, forkWarnings, summarizeAfter, timeOfChange } from "./fork.ts";
+import { findFork, findForkPosition, forkWarnings, summarizeAfter } from "./fork.ts";
 import {
   findLaterChanges,
   findRequestsBeyondDamage,
@@ -48,18 +47,13 @@ export interface HistoryReadOptions extends ScratchOptions {
    * on a way back, or if `served` is an undecided history (plan.ts). Such a restore also erases customers by name
    * (erasures.ts), and gives up what `served` had given up.
    */
-  readonly servedEarlier?: readonly EarlierHistory[] | undefined;
+  readonly servedEarlier?: readonly NamedHistory[] | undefined;
   readonly dropped?: DroppedHistorySink;
   /**
    * Lets the caller of a point-in-time restore read the archive's newest state. Called after that state's database is
    * closed, and before it is deleted from the directory `scratch`. Its changes after the position `forkPosition` are dropped.
    */
   onNewest?(forkPosition: Position): void;
-}
-
-export interface EarlierHistory extends ArchivedMarket {
-  readonly id: string;
-  readonly location: string;
 }
 
 /** What is carried over only from a history that served customers. */
@@ -133,11 +127,9 @@ export function readRelatedHistory(
   related: RelatedHistory,
 ): Promise<GivenUpHistory | undefined> {
   const { id, location, sharedThrough, givenUpUntilMs } = related;
-  // The related market may descend from a copy of the source, which has other changes at the same positions.
-  const isInRestoredState = async (at: number, atMs: number): Promise<boolean> =>
-    at <= sharedThrough && (await timeOfChange(moment, at)) === atMs;
   return withNewestState(related, options, async (end) => {
-    const forkPosition = position(await lastSharedPosition(end, isInRestoredState));
+    // The related market may descend from a copy of the source, which has other changes at the same positions.
+    const forkPosition = await findForkPosition(moment, end, sharedThrough);
     const givenUp = await readGivenUpHistory(related, moment, end, forkPosition);
     // Changes with an origin up to this position were only inherited or carried over by the related market.
     const begunAfter = related.restorations.at(-1)?.resumedAfter ?? 0;
@@ -184,23 +176,18 @@ export function readServedHistory(
         `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later shipments, refunds and changes to access settings and API keys are lost. Check all of these.`,
       );
     }
-    const fork = served.continuesSource ? undefined : await findFork(moment, served, end);
+    const found = served.continuesSource ? undefined : await findFork(moment, served, end);
+    const fork = found && { ...found, warn };
     forkPosition = fork?.position ?? forkPosition;
     for (const warning of fork ? await forkWarnings(moment, end, fork, erasesByName) : []) warn(warning);
     // `collectProtectingCommands` erases customers' data from the state `end`, so the history must be read from that
     // state first.
     const givenUp = await readGivenUpHistory(served, moment, end, forkPosition);
-    const access = collectAccessCommands(moment.market, end.market, fork && { ...fork, warn });
+    const access = collectAccessCommands(moment.market, end.market, fork);
     const hasChangedAccess =
       fork !== undefined && (await summarizeAfter(end, forkPosition)).kinds.has("access-changed");
     const erasures = fork && erasesByName ? await findErasures(served, moment, end, fork) : [];
-    const { commands, isComplete } = await collectProtectingCommands(
-      served,
-      moment,
-      end,
-      dropped,
-      fork && { ...fork, warn },
-    );
+    const { commands, isComplete } = await collectProtectingCommands(served, moment, end, dropped, fork);
     if (!isComplete)
       warn(
         "The archive has a gap after the restore point, so erasures of customers during that gap are lost. Erase those customers again.",
@@ -224,7 +211,7 @@ export function readServedHistory(
 export function readEarlierHistory(
   options: HistoryReadOptions,
   moment: ReplayedMarket,
-  history: EarlierHistory,
+  history: NamedHistory,
 ): Promise<Protections> {
   return withNewestState(history, options, async (end) => {
     if (end.problem !== undefined)
@@ -242,7 +229,7 @@ export function readEarlierHistory(
 }
 
 export function refuseUnreadable(
-  { id, location }: Pick<EarlierHistory, "id" | "location">,
+  { id, location }: Pick<NamedHistory, "id" | "location">,
   { message }: Error,
 ): never {
   throw new CommandFailure(

@@ -6,6 +6,7 @@ import { planRecovery } from "../plan/plan.ts";
 import type { StartContext } from "../survey/start-context.ts";
 import { surveySources } from "../survey/survey-sources.ts";
 
+export { isHistoryId, undoWords } from "../plan/plan.ts";
 export { lostDatabaseAdvice } from "../survey/database-losses.ts";
 export { deploymentOf, type StartContext } from "../survey/start-context.ts";
 

@@ -16,7 +16,7 @@ import { type RestoreTarget, restoreInto } from "../carry-out/restore-market.ts"
 import { openSource, type RestoreSource } from "../carry-out/restore-source.ts";
 import { isArchiveLocation } from "../sources/backup-file.ts";
 import { findHistoryToCheck } from "../sources/history-to-check.ts";
-import { type RestoreOutput, withProgress } from "../sources/restore-progress.ts";
+import { type RestoreOutput, type Say, withProgress } from "../sources/restore-progress.ts";
 
 /** The flags of `restore`, which docs/reference/commands.md describes. */
 type Flags = Readonly<
@@ -34,36 +34,20 @@ export function restore(
   if (flags.replaces && (flags["keep-log"] || flags.staging))
     throw usageFailure("--staging and --keep-log replace no market.", "Leave --replaces out.");
   if (flags["keep-log"]) return withProgress(say, (output) => restoreKeepingLog(path, flags, output), print);
-  const run = flags.check ? checkSource : restoreSource;
-  return withProgress(say, (output) => retryIfPruned(() => run(path, flags, output), say), print);
+  return withProgress(say, (output) => retryIfPruned(() => useSource(path, flags, output), say), print);
 }
 
 /** Builds a database from the archive, beside that of `target.runningReplica`. */
-export const rebuildReplica = (
-  archive: string,
-  target: RebuildTarget,
-  say: RestoreOutput["say"],
-): Promise<void> => withProgress(say, (output) => rebuildDatabases(archive, target, output));
+export const rebuildReplica = (archive: string, target: RebuildTarget, say: Say): Promise<void> =>
+  withProgress(say, (output) => rebuildDatabases(archive, target, output));
 
-async function checkSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
+async function useSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
   // Several histories may have the time of `--until`, so the operator must then name one.
-  const picksHistory = isArchiveLocation(path) && flags.until === undefined;
-  const source = await openSource(
-    picksHistory ? await findHistoryToCheck(path, output) : path,
-    flags,
-    output,
-  );
+  const picksHistory = flags.check && isArchiveLocation(path) && flags.until === undefined;
+  const location = picksHistory ? await findHistoryToCheck(path, output) : path;
+  const source = await openSource(location, flags, output);
   try {
-    await source.check();
-  } finally {
-    await source.close?.();
-  }
-  return "";
-}
-
-async function restoreSource(path: string, flags: Flags, output: RestoreOutput): Promise<string> {
-  const source = await openSource(path, flags, output);
-  try {
+    if (flags.check) return await source.check().then(() => "");
     const advice = await createMarket(source, flags, output);
     if (!isArchiveLocation(path))
       output.say(

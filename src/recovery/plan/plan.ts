@@ -72,11 +72,11 @@ export interface Facts {
   readonly histories: readonly History[];
   /** By source. Only `recover` counts them, and it leaves out those that cannot be read. */
   readonly contents: Readonly<Record<string, Contents>>;
-  /** Whether `--join` was given. */
+  /** Whether `--join` and `--auto-restore` were given. */
   readonly joins: boolean;
+  readonly autoRestores: boolean;
   /** False with `--join` but without `--create-on`. */
   readonly mayCreate: boolean;
-  readonly autoRestores: boolean;
   /** Whether too few replicas have the embedded log to elect a leader. The survey for `up` does not check this. */
   readonly lacksMajority?: boolean;
   /** The values of `recover --until` and `--undo`. */
@@ -160,9 +160,13 @@ export function withoutOptional(facts: Facts): Facts {
 const localSourceOf = ({ disk, contents }: Facts): "disk" | "log" =>
   disk === "ahead-of-log" || !contents.log ? "disk" : "log";
 
+/** Splits the values of `--undo`, each of which may be a list. */
+export const undoWords = (values: readonly string[] = []): readonly string[] =>
+  values.flatMap((value) => value.split(",")).map((word) => word.trim());
+export const isHistoryId = (word: string): boolean => /^[0-9a-f]{32}$/.test(word);
+
 /** Whether the operator has named the history in `--undo`, and so declared it a test copy's. */
-export const isDeclaredTest = ({ id }: History, { undo = [] }: Facts): boolean =>
-  undo.flatMap((value) => value.split(",")).some((word) => word.trim() === id);
+export const isDeclaredTest = ({ id }: History, { undo }: Facts): boolean => undoWords(undo).includes(id);
 
 export function planRecovery(facts: Facts): Plan {
   const [needed, isStopped] = [withoutOptional(facts), facts.log !== "running"];

@@ -6,11 +6,13 @@ import type { BackupFile } from "../../storage/backup/chunks.ts";
 
 const reportIntervalSeconds = 5;
 
+export type Say = (line: string) => void;
+
 export class RestoreProgressReporter {
   readonly #timer: NodeJS.Timeout;
   #activity = (): string => "listing the archive";
 
-  constructor(say: (line: string) => void) {
+  constructor(say: Say) {
     let seconds = 0;
     this.#timer = setInterval(() => {
       seconds += reportIntervalSeconds;
@@ -38,7 +40,7 @@ export class RestoreProgressReporter {
   }
 
   /** Wraps an archived market so that its reads are reported as progress. */
-  trackArchive(archive: ArchivedMarket): ArchivedMarket {
+  trackArchive<Archive extends ArchivedMarket>(archive: Archive): Archive {
     const get = (key: string): Promise<Uint8Array> => {
       this.#activity = () => `reading ${describeObject(archive, key)}`;
       return archive.objects.get(key);
@@ -63,7 +65,7 @@ function describeObject({ inventory: { copies, segments } }: ArchivedMarket, key
 
 /** Runs `restore`, and reports its progress until it ends. Without `print`, its results go to `say` too. */
 export function withProgress<Result>(
-  say: RestoreOutput["say"],
+  say: Say,
   restore: (output: RestoreOutput) => Promise<Result>,
   print = (text: string): void => say(text.trimEnd()),
 ): Promise<Result> {

@@ -43,14 +43,13 @@ import {
   localSources,
   type Sales,
 } from "../plan/plan.ts";
-import { createFullDiskNotifier } from "../sources/restore-progress.ts";
+import { createFullDiskNotifier, type Say } from "../sources/restore-progress.ts";
 import type { LocalReplicas } from "./local-replicas.ts";
 import { buildLogState } from "./log-state.ts";
 import { MarkList } from "./mark-list.ts";
 import { readSourceOrigin, type SourceOrigin } from "./source-origin.ts";
 import type { Survey } from "./survey.ts";
 
-type Say = (line: string) => void;
 type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
 /** `changes` are all rows of the feed, whether they are sales or not. */
 type Kind = keyof Sales | "changes";
@@ -253,8 +252,7 @@ async function markHistory(
     const lacked = shared.length > 0 ? await countKinds(end, Math.max(...shared)) : undefined;
     return { marks, untilMs: damagedAfterMs, lastIndex, givenUp, lacked };
   };
-  const newest = archive.inventory.copies.at(-1);
-  const small = newest && (await replayInMemory(archive, newest));
+  const small = await replayInMemory(archive);
   return await (small ? mark(small) : withNewestState(archive, replayRoom(scratch), mark));
 }
 

@@ -1,8 +1,9 @@
 /** The settings of `up` or `recover` that every step of a recovery reads, such as where the sources are. */
 
 import type { Deployment } from "../../protocol/recovery-advice.ts";
+import type { Facts } from "../plan/plan.ts";
 
-export interface StartContext {
+export interface StartContext extends Partial<Pick<Facts, "autoRestores" | "joins" | "untilMs" | "undo">> {
   /** The absolute path of the data directory. */
   readonly data: string;
   /** The archive's location. */
@@ -15,14 +16,8 @@ export interface StartContext {
   readonly ignored: readonly string[];
   readonly engineUrl?: string | undefined;
   readonly isStandalone?: boolean;
-  /** Whether `--auto-restore` and `--join` are set. */
-  readonly autoRestores?: boolean;
-  readonly joins?: boolean;
   /** Whether `--create-on` is set. */
   readonly hasCreator?: boolean;
-  /** The values of `recover --until` and `--undo`. */
-  readonly untilMs?: number;
-  readonly undo?: readonly string[];
 }
 
 export const deploymentOf = ({ data, location, isStandalone }: StartContext): Deployment => ({

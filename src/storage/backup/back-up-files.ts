@@ -18,7 +18,7 @@ export async function backUpFiles(
   { directory, identity }: { readonly directory: string; readonly identity: ReplicaIdentity },
   origin: MarketOrigin,
   output: BackupOutput,
-  signal: AbortSignal,
+  signal: AbortSignal = new AbortController().signal,
 ): Promise<BackupContents> {
   let snapshot: FileSnapshot | undefined;
   try {

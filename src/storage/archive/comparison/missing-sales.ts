@@ -94,8 +94,7 @@ export async function findMissingSales(
   known: KnownChanges,
   scratch: (() => string) | undefined,
 ): Promise<ArchiveDifference> {
-  const newest = archive.inventory.copies.at(-1);
-  const small = newest && (await replayInMemory(archive, newest));
+  const small = await replayInMemory(archive);
   if (small !== undefined) return await countMissingChanges(archive, small, known);
   if (scratch === undefined)
     throw new ArchiveFailure(
@@ -119,6 +118,7 @@ export async function findMissingSales(
   );
 }
 
+/** Counts the sales in the feed of `end` after the last change that is `known`. */
 async function countMissingChanges(
   archive: ArchivedMarket,
   end: NewestState,
@@ -130,39 +130,23 @@ async function countMissingChanges(
     await positionAfterEntry(archive, end, known.sharedIndex ?? 0),
   );
   const after = position(Math.max(shared, await positionAfterEntry(archive, end, known.acceptedIndex)));
+  const found = { orders: 0, others: 0, untilMs: 0, lacksChanges: false };
   let firstLackedMs: number | undefined;
-  for await (const row of readChangesAfter(end, after)) {
-    if (isFromRestore(row)) continue;
-    firstLackedMs = row.at;
-    break;
-  }
-  return {
-    firstLackedMs,
-    ...(await countSales(readChangesAfter(end, after), (row) => isKnownAtOtherPosition(row, known))),
-    lacksChanges: !(await readChangesAfter(end, after).next()).done,
-    end: { index: last.index, position: market.position },
-    problem,
-  };
-}
-
-/** Counts the sales in rows of a change feed. `isRepeated` names the shipments and refunds that must not count. */
-async function countSales(
-  rows: AsyncIterable<ChangeRow<JournalChange>> | readonly never[],
-  isRepeated: (row: ChangeRow<JournalChange>) => boolean,
-): Promise<SalesCount> {
-  const found = { orders: 0, others: 0, untilMs: 0 };
   const openHolds = new Set<string>();
-  for await (const row of rows) {
+  for await (const row of readChangesAfter(end, after)) {
+    found.lacksChanges = true;
+    if (!isFromRestore(row)) firstLackedMs ??= row.at;
     for (const change of row.changes) {
       if (change.kind === "hold-ended") openHolds.delete(formatHash(change.hold.hold));
       if (change.kind === "hold-made") openHolds.add(formatHash(change.hold.hold));
       else if (change.kind === "order-placed") found.orders++;
-      else if (isIrreversible(change) && !isRepeated(row)) found.others++;
+      else if (isIrreversible(change) && !isKnownAtOtherPosition(row, known)) found.others++;
       else continue;
       found.untilMs = Math.max(found.untilMs, row.at);
     }
   }
-  return { ...found, holds: openHolds.size };
+  const reached = { index: last.index, position: market.position };
+  return { ...found, holds: openHolds.size, firstLackedMs, end: reached, problem };
 }
 
 /**

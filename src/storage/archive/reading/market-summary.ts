@@ -126,10 +126,10 @@ export async function summarizeMarket(
  */
 export async function replayInMemory(
   { objects, inventory }: ArchivedMarket,
-  copy: FullCopy,
+  copy: FullCopy | undefined = inventory.copies.at(-1),
   store = new MemoryStore(),
 ): Promise<NewestState | undefined> {
-  if (copy.bytes > replayLimits.bytesMax) return undefined;
+  if (copy === undefined || copy.bytes > replayLimits.bytesMax) return undefined;
   let [bytes, reads] = [0, 0];
   const get = async (key: string): Promise<Uint8Array> => {
     const content = await objects.get(key);
