@@ -10,11 +10,11 @@ export const customerSubcommands = {
       order: integer(
         "NUMBER",
         [0, Number.MAX_SAFE_INTEGER],
-        "for an order that names no customer: erase the personal data of the order, its hold and its exchanges",
+        "instead of CUSTOMER, for an order that names no customer: erase the personal data of the order, its hold and its exchanges",
       ),
       hold: text(
         "ID",
-        "for a hold that names no customer: erase the personal data of the hold and its order",
+        "instead of CUSTOMER, for a hold that names no customer: erase the personal data of the hold and its order",
       ),
       "if-settled": toggle("erase nothing if one of the customer's refunds may still be unpaid"),
       data,

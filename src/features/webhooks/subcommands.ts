@@ -11,7 +11,7 @@ export const webhookSubcommands = {
     flags: {
       types: text(
         "LIST",
-        "for `add`: send only these events, such as order.placed,order.cancelled. Bazaar adds customer.erased to your list",
+        "for `add`: send only these events, such as order.placed,order.cancelled. Bazaar also sends customer.erased",
       ),
       "exclude-types": text("LIST", "for `add`: never send these events"),
       concurrency: integer(
