@@ -16,8 +16,6 @@ export interface ProviderRefund {
   readonly failed: boolean;
   /** Whether `acknowledge` was called for it. */
   readonly acknowledged: boolean;
-  /** The idempotency key with which `refund` requested it. Needed only if `refund` can resolve to `"key-in-use"`. */
-  readonly key?: string | undefined;
 }
 
 export interface ProviderPayment {
@@ -224,11 +222,9 @@ async function carryOut(
   { provider, record, triedKeys }: Run,
 ): Promise<boolean> {
   const claimed = purchase.payout?.transferKey;
-  // A new refund alone does not show that the key is spent, because staff may have made it in the dashboard.
-  const isSpent = (key: string): boolean =>
-    refundsOf(payments ?? []).some((refund) => refund.key === key) ||
-    (triedKeys.has(key) && triedKeys.get(key) !== "key-in-use");
-  const openKey = claimed !== undefined && isSpent(claimed) ? undefined : claimed;
+  // After `key-in-use`, even a new refund does not show that the key is spent, because staff may have made it.
+  const isSpent = claimed !== undefined && triedKeys.has(claimed) && triedKeys.get(claimed) !== "key-in-use";
+  const openKey = isSpent ? undefined : claimed;
   const transferKey = openKey ?? formKey(payments);
   // The key's first request may still be paid. The outcome `refused` would tell staff to pay it too.
   if (transfer !== undefined && triedKeys.get(transferKey) === "key-in-use")

@@ -106,25 +106,23 @@ test("after a 500, a purchase keeps its key, and any program tries it again from
   await order.shows([10]);
 });
 
-test("while a 500 may still be paid, no other refund makes the program pay, and afterwards it pays the rest", async (t) => {
+test("while a 500 may still be paid, no other refund makes the program pay, and the rest follows once Stripe forgets the key", async (t) => {
   const { buy, start, standIn } = await openShop(t);
   const act = fc.record({ amount: fc.integer({ min: 1, max: 20 }), isPaidInDashboard: fc.boolean() });
   const property = fc.asyncProperty(fc.array(act, { minLength: 1, maxLength: 3 }), async (acts) => {
     const [{ session, refund, shows, transfers }, step] = [await buy(), start()];
-    const appear = (amount: number, metadata = {}) =>
+    const appear = (amount: number) =>
       session.refunds.push({
         id: `re_${session.refunds.length}`,
         payment_intent: session.payment,
         amount,
         currency: "usd",
         status: "succeeded",
-        metadata,
       });
     session.serverError = "before";
     await refund(100);
     await step();
     session.serverError = undefined;
-    const undecided = new URLSearchParams([...standIn.refundRepliesByKey.values()].at(-1)?.request);
     for (const { amount, isPaidInDashboard } of acts) {
       if (isPaidInDashboard) appear(amount);
       const before = transfers();
@@ -133,7 +131,8 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
       await step();
       await shows(before, "transferring");
     }
-    appear(100, { payoutKey: undecided.get("metadata[payoutKey]") });
+    appear(100);
+    standIn.refundRepliesByKey.clear();
     await step();
     assert.equal(sum(transfers()), 100 + sum(acts.map(({ amount }) => amount)));
     await shows(transfers());

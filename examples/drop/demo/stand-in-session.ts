@@ -17,7 +17,7 @@ export interface Refund {
   readonly amount: number;
   readonly currency: string;
   status: "pending" | "succeeded" | "failed";
-  metadata?: Readonly<Record<string, string | null>>;
+  metadata?: { readonly acknowledged: string | null };
 }
 
 export interface Session {

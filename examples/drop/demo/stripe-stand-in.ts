@@ -124,8 +124,7 @@ export class StripeStandIn {
         return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
       case "POST /v1/refunds/": {
         const refund = all.flatMap(({ refunds }) => refunds).find((one) => one.id === id);
-        if (refund)
-          refund.metadata = { ...refund.metadata, acknowledged: form.get("metadata[acknowledged]") };
+        if (refund) refund.metadata = { acknowledged: form.get("metadata[acknowledged]") };
         return objectOrNotFound(refund);
       }
       default:
@@ -158,7 +157,7 @@ export class StripeStandIn {
       case "POST /v1/refunds": {
         const first = this.refundRepliesByKey.get(key) ?? {
           request: `${form}`,
-          reply: this.#createRefund(session, form),
+          reply: this.#createRefund(session, Number(form.get("amount"))),
         };
         this.refundRepliesByKey.set(key, first);
         const error = { type: "idempotency_error", message: "This key was used with other parameters." };
@@ -183,8 +182,7 @@ export class StripeStandIn {
     return jsonReply({ ...toStripeSession(session), url: `${this.url}/pay/${session.id}` });
   }
 
-  #createRefund(session: Session, form: URLSearchParams): Reply {
-    const [amount, payoutKey] = [Number(form.get("amount")), form.get("metadata[payoutKey]")];
+  #createRefund(session: Session, amount: number): Reply {
     const { payment, currency, nextRefund: status } = session;
     if (session.serverError === "before") return serverErrorReply;
     if (status === "refused") return errorReply(400, "charge_disputed", `${payment} is disputed.`);
@@ -195,15 +193,7 @@ export class StripeStandIn {
         "amount_too_large",
         `Only ${left} minor units of ${payment} are left to refund.`,
       );
-    const refund = {
-      id: newId("re"),
-      object: "refund",
-      payment_intent: payment,
-      amount,
-      currency,
-      status,
-      ...(payoutKey && { metadata: { payoutKey } }),
-    };
+    const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
     session.refunds.push(refund);
     if (amount === left && status === "succeeded") session.state = "refunded";
     this.#sendEvent(session, "refund.created", refund);

@@ -19,13 +19,7 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
     for await (const one of stripe.refunds.list({ payment_intent: id, limit: 100 })) {
       const failed = one.status === "failed" || one.status === "canceled";
       const acknowledged = one.metadata?.acknowledged !== undefined;
-      refunds.push({
-        id: one.id,
-        amountMinor: one.amount,
-        failed,
-        acknowledged,
-        key: one.metadata?.payoutKey,
-      });
+      refunds.push({ id: one.id, amountMinor: one.amount, failed, acknowledged });
     }
     return { id, receivedMinor: intent.amount_received, refunds, intent };
   }
@@ -64,7 +58,7 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
       if (disputes.some(({ status }) => status !== "won" && status !== "warning_closed"))
         return new Error("The payment is disputed.");
       return await stripe.refunds
-        .create({ payment_intent, amount, metadata: { payoutKey: idempotencyKey } }, { idempotencyKey })
+        .create({ payment_intent, amount }, { idempotencyKey })
         .catch((error) =>
           error.type === "StripeIdempotencyError" ? ("key-in-use" as const) : refusal(error),
         );
