@@ -30,7 +30,7 @@ export function currentDigest(history: OrderHistory, before?: number): number | 
 }
 
 /** Whether the order has named its present payment without a break since before `position`. */
-export const hasPaymentSince = (history: OrderHistory, position: number): boolean =>
+export const namesPaymentSince = (history: OrderHistory, position: number): boolean =>
   history.order.position < position &&
   eventsOfKind(history, "payment-changed").every(
     (event) => event.position < position || event.digest === currentDigest(history, position),

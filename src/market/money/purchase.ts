@@ -30,7 +30,7 @@ export interface PurchaseOrders {
   readonly states: readonly OrderState[];
   /** Orders that a restore has dropped, or that exceed the limit. */
   readonly missingOrders: readonly OrderNumber[];
-  /** Digests of former payments that another purchase has named since before this one's first refund, which blocked payouts. */
+  /** Digests of former payments from which no program can have paid this purchase's refunds, because they were shared. */
   readonly blockedPayments?: readonly number[];
 }
 

@@ -5,7 +5,7 @@ import { type Balance, balanceOf } from "../../../../market/money/balance.ts";
 import { refundSteps } from "../../../../market/money/order-amounts.ts";
 import {
   currentReference,
-  hasPaymentSince,
+  namesPaymentSince,
   referenceDigest,
 } from "../../../../market/money/order-payment.ts";
 import {
@@ -38,6 +38,7 @@ export async function readPurchase(
     return { order: state.order, ...changesAsOf(state, reads.position) };
   });
   const { states } = purchase;
+  // A payment that a correction has removed makes the balance unknown, unless no program can have refunded it.
   const [current, blockedPayments] = [referencesOf(states), [] as number[]];
   for (const id of referencesOf(statesBeforeStatements(states).flat())) {
     if (current.includes(id)) continue;
@@ -64,7 +65,7 @@ export async function readSharers(
     const selection = { reference, ...(isPayment && { isPayment }) };
     for await (const { orders } of reads.newestOrders(selection, own.length + sharersMax)) {
       for (const state of orders) {
-        if (!hasPaymentSince(state, since)) continue;
+        if (!namesPaymentSince(state, since)) continue;
         const { order } = state;
         const namesIt = order.side === "buy" && (isPayment || currentReference(state) === reference);
         if (namesIt && order.position <= reads.position && !own.includes(order.number))
