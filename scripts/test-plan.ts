@@ -64,11 +64,16 @@ export const testGroups: readonly TestGroup[] = [
     limitMs: 600_000,
   },
   defineTestGroup("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
-  // Only `npm run prove` runs these three tests, because cheaper tests cover the same behaviour:
+  // Only `npm run prove` runs these tests, because cheaper tests cover the same behaviour:
   // - forget-customer: readers.test.ts also erases a customer.
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
-  defineTestGroup("variants", /^test\/processes\/(forget-customer|orders-first|record-label)\./, 600_000),
+  // - server-guides: other tests run the same subcommands, but do not take them from the pages.
+  defineTestGroup(
+    "variants",
+    /^test\/processes\/(forget-customer|orders-first|record-label|server-guides)\./,
+    600_000,
+  ),
   defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/(advice|frozen))\//, 300_000),
   defineTestGroup("histories", /^test\/sim\/(webhook-)?histories\./, 1_200_000),
   defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
