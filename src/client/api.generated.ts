@@ -53,7 +53,7 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description The limits and sale dates that the product's variants share. If both the item and its product set a limit or date, the item's own field shows the stricter of the two. */
+            /** @description The limits and sale dates that the product's variants share. If both the item and its product set a value, such as `maxPerOrder`, the item's field outside `productTerms` shows the stricter one. */
             readonly productTerms?: {
                 /** @description A retired item cannot be ordered, and is missing from lists. */
                 readonly retired?: boolean;
@@ -178,7 +178,7 @@ export interface components {
             readonly sku?: string;
             /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
             readonly name?: string;
-            /** @description For a count: the units on the shelf, including those that are held or wait to be shipped. Leave out units that were sold while the item did not require shipping. */
+            /** @description For a count: the units on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone. */
             readonly onHand?: number;
             /** @description For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
             readonly expected?: number;
@@ -275,9 +275,9 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. If an earlier return paid back less because of a refund that has since been reversed, the amount includes what that return withheld. Absent if no refund has changed these amounts, or if the order is cancelled. */
+            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field appears only once a refund has changed these amounts, and never on a cancelled order. */
             readonly returnableMinor?: readonly number[];
-            /** @description What the shop still owes for returns or the cancellation, because refunds were reversed. */
+            /** @description What the shop owes the buyer after reversing (withdrawing) refunds. For example, if you reverse the refund for a returned mug, you still owe its price. */
             readonly owedMinor?: number;
             /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. */
             readonly olderRefundSteps?: number;
@@ -288,7 +288,7 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description A copy of the order's `metadata.payout`, present only if that key was set after the order was placed. */
+            /** @description The note that a program which pays out refunds has left in the order's `metadata.payout`. A value that the order already had when it was placed is ignored, because the buyer may have written it. */
             readonly payoutNote?: string;
             /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
@@ -320,9 +320,9 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. The reply to a refund or return has a warning if `owedMinor` fell by more than was refunded. The reply to a refund's correction has warnings if it has the field `misallocated`. */
+            /** @description Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than the amount that you refunded. When you correct a refund, you get one for each entry of `misallocated`. */
             readonly warnings?: readonly string[];
-            /** @description This field appears only in the reply to the correction of a wrong refund. It lists other refunds that were charged to another part of the order, such as shipping, because the wrong refund had used up their own part. */
+            /** @description Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here. */
             readonly misallocated?: readonly {
                 /** @description The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`. */
                 readonly refundId: number;
@@ -525,7 +525,7 @@ export interface components {
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them. */
+            /** @description The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
@@ -696,14 +696,14 @@ export interface components {
             readonly types?: readonly string[];
             /** @description The types of event that the webhook never sends. */
             readonly excludeTypes?: readonly string[];
-            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. The changes that belong to no hold or order also arrive in sequence among themselves. By default, all changes are sent one by one. */
+            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. Changes that concern no hold or order, such as price changes, are sent one by one, oldest first. By default, all changes are sent one by one. */
             readonly concurrency?: number;
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description Present with `failing`: the number of changes that have failed, wait for a failed one, or were overtaken by later ones. When this number reaches 1,000, the webhook takes on no further changes until it falls. */
+            /** @description Present with `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped. */
             readonly pending?: number;
             /** @description Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
@@ -788,7 +788,7 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description The change in held or sold units that lie at a different location from the one where they were reserved. If you compute a location's `onHand` from its movements, add this number too. */
+            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside`. */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
@@ -821,7 +821,7 @@ export interface components {
             readonly requestsPerAddress: number;
             /** @description Units that a buyer can hold at once. The value 0 means no limit. */
             readonly unitsPerBuyer: number;
-            /** @description How long a buyer can keep an item through repeated holds. The value 0 means no limit. */
+            /** @description How long a buyer may hold an item, summed over successive holds. The value 0 means no limit. */
             readonly secondsPerItem: number;
             /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
@@ -835,7 +835,7 @@ export interface components {
             readonly requestsPerAddress?: number;
             /** @description Units that a buyer can hold at once. The value 0 means no limit. */
             readonly unitsPerBuyer?: number;
-            /** @description How long a buyer can keep an item through repeated holds. The value 0 means no limit. */
+            /** @description How long a buyer may hold an item, summed over successive holds. The value 0 means no limit. */
             readonly secondsPerItem?: number;
             /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
@@ -907,7 +907,7 @@ export interface components {
              */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
             /**
-             * @description Why the outcome is `unknown` or `refused`.
+             * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
@@ -915,7 +915,7 @@ export interface components {
             readonly amountMinor: number;
             /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
-            /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first. Recording an outcome without this field clears the stored key. */
+            /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice. Recording an outcome without this field clears the stored key. */
             readonly transferKey?: string;
         };
         readonly Product: {
@@ -1103,7 +1103,7 @@ export interface components {
             /** @description How many units an admitted buyer may order or hold. A buyer is admitted only when that many are available for them. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1211,7 +1211,7 @@ export interface components {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
                         readonly netMinor: number;
-                        /** @description The number of payments and refunds that these amounts leave out, because their orders do not determine a taxable amount. */
+                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/reference/reports.md#taxable-amounts). */
                         readonly undetermined: number;
                     };
                 }[];
@@ -1256,7 +1256,7 @@ export interface components {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
                         readonly netMinor: number;
-                        /** @description The number of payments and refunds that these amounts leave out, because their orders do not determine a taxable amount. */
+                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/reference/reports.md#taxable-amounts). */
                         readonly undetermined: number;
                     };
                 }[];
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. In the reply to a request that changes the order, the list shows where the order reserved the units. */
+            /** @description The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a `POST` shows where the units were reserved, even if another parcel has since taken them. */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1309,7 +1309,7 @@ export interface components {
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
             /** @description How often the order has changed. Send it as `ifRevision` to have a request refused if the order changes again first. If the field is absent, its value is 0. */
             readonly revision?: number;
-            /** @description If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. Absent if the location only supplies parts for a bundle that another one packs. */
+            /** @description If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. The field is absent if this location packs nothing, and only supplies components for a bundle that is packed elsewhere. */
             readonly parcel?: {
                 readonly lines: readonly {
                     readonly line: number;
@@ -1367,7 +1367,7 @@ export interface components {
             readonly references: readonly string[];
             /** @description The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out. */
             readonly unreferencedOrders: readonly number[];
-            /** @description Orders that are left out, because a restore dropped them or the purchase has more than 200. */
+            /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
             /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. The field is absent if `missingOrders` lists an order, if another purchase names one of the same payments, or if staff ever settled the purchase by hand. */
@@ -1380,7 +1380,7 @@ export interface components {
                 /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
-                 * @description How the order was paid. It is `unstated` if the order has no reference, or only one that an exchange copied from an earlier order.
+                 * @description How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. A reference that an exchange copied from the earlier order does not count.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
@@ -1392,11 +1392,11 @@ export interface components {
             }[];
             /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
-            /** @description Up to 20 orders of other purchases that name one of this purchase's payments. Orders that a restore has dropped count too. */
+            /** @description Up to 20 orders of other purchases that name one of this purchase's payments. The list includes orders that were lost when a backup was restored. */
             readonly sharedWith?: readonly number[];
-            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes exchanges for cheaper goods. If the buyer paid only in part, it excludes refunds that merely lowered what the buyer still owes. */
+            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable. */
             readonly payableMinor?: number;
-            /** @description The part of `payableMinor` that your payout program has confirmed as `settled`. Absent if a later payment, correction or outcome puts that in doubt. */
+            /** @description The part of `payableMinor` that your payout program has confirmed as `settled`. The field is absent if that confirmation is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
             /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
@@ -1424,11 +1424,11 @@ export interface components {
                 /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. */
                 readonly failedMinor: number;
                 /**
-                 * @description Why the outcome is `unknown` or `refused`.
+                 * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-                /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must try its next refund for this purchase under this key first. */
+                /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice. */
                 readonly transferKey?: string;
                 /** @description True if staff recorded this result, and not the payout program. */
                 readonly byHand?: boolean;
@@ -1436,7 +1436,7 @@ export interface components {
             /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
             readonly need?: {
                 /**
-                 * @description What is wrong.
+                 * @description What is wrong (docs/reference/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
@@ -1503,7 +1503,7 @@ export interface components {
              */
             readonly opensAt?: string;
             /**
-             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, which can be slow. `total`, the default, counts all items together.
+             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1535,7 +1535,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If another order's parcel has taken the reserved unit, the unit that replaces it is sent from its own location. */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that unit has already left in another order's parcel, Bazaar takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
             /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`. */
             readonly parts?: readonly {
@@ -1634,7 +1634,7 @@ export interface components {
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description If you write off unshipped units with `restock: false` because they are missing: the location where the pick list expected them. */
+            /** @description The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
@@ -1787,7 +1787,7 @@ export interface components {
             readonly line?: number;
             /** @description The `refundId` of the refund that this one replaces. */
             readonly corrects?: number;
-            /** @description A refund that was too high can make a later return or cancellation pay back too little. Correcting the wrong refund then adds a refund of the difference, in which this field is the correction's `refundId`. */
+            /** @description A refund that was too high can make a later return or cancellation pay back too little. When you correct the wrong refund, Bazaar adds an extra refund of the missing amount. Only that extra refund has this field, which is the correction's `refundId`. */
             readonly freedBy?: number;
             /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
@@ -1814,7 +1814,7 @@ export interface components {
                 readonly quantity: number;
             }[];
             readonly location?: string;
-            /** @description The locations from which the parcel's units were taken. The field is present if the units came from several locations, and the order had reserved them elsewhere. */
+            /** @description The locations from which the parcel's units were taken. The field is absent if all units came from one location, or if each came from the location where the order had reserved it. */
             readonly parts?: readonly components["schemas"]["PickedPart"][];
             readonly tracking?: string;
             /** Format: date-time */
@@ -1918,7 +1918,7 @@ export interface components {
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
-                /** @description How many units the rows in question add up to with this choice. */
+                /** @description The total units in the ambiguous rows, if you choose this answer. */
                 readonly units?: number;
             }[];
         };

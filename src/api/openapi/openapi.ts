@@ -165,7 +165,7 @@ const anonymousAccessTexts = {
   shop: " Unless the market's access is `private`, no key is needed.",
   open: " If the market's access is `open`, callers need no key.",
   tokenless:
-    " Callers need no key if the market's access is `open` and its operator has not set `BAZAAR_TOKEN`.",
+    " Callers need no key if the market's access is `open` and it has no token from `BAZAAR_TOKEN` or `data/token`.",
   never: "",
 } as const;
 

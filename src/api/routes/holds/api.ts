@@ -125,7 +125,7 @@ const holdCounter: WriteCounterDefinition = {
 
 const routes: readonly Route<HoldLimits>[] = [
   route("POST /holds", {
-    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in \`POST /orders\`. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. With an API key, a hold may last up to a day, unless \`--longest-hold\` sets another limit. With a buyer's token, it may last up to ${buyerHoldSecondsMax} seconds, extensions included. If an \`open\` market has \`BAZAAR_TOKEN\` set, callers without a key are limited to ${buyerHoldSecondsMax} seconds too.`,
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in \`POST /orders\`. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. With an API key, a hold may last up to a day, unless \`--longest-hold\` sets another limit. With a buyer's token, it may last up to ${buyerHoldSecondsMax} seconds, extensions included. If an \`open\` market has a token from \`BAZAAR_TOKEN\` or \`data/token\`, callers without a key are limited to ${buyerHoldSecondsMax} seconds too.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHoldBody,

@@ -379,7 +379,7 @@ export const placedOrderReply = namedSchema(
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "Present only if the market has `BAZAAR_TOKEN`. If its access is `open`, this secret lets a caller without a key see the order's `customer` and `reference`.",
+        "Present only if the market has a token from `BAZAAR_TOKEN` or `data/token`. If its access is `open`, this secret lets a caller without a key see the order's `customer` and `reference`.",
         secret,
       ),
     },
