@@ -76,7 +76,7 @@ export const dataSubcommands = {
     flags: {
       choose: text(
         "ID",
-        "carry out one of the choices that `recover` lists; without this flag, nothing is changed",
+        "carry out one of the choices that `recover` lists; without this flag, no orders or stock change",
       ),
       until: text(
         "TIME",
@@ -84,12 +84,12 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "changes not to copy into the recovered market: give the id of an archived history that was only a test or, with --until, a value of `restore --undo`; may be repeated",
+        "the id of a test copy in the archive, whose shipments, refunds, erasures and revocations the restore must ignore. With --until, you can also undo later changes of orders, as with `restore --undo`: for example, `--undo cancellations` reopens the orders cancelled since then; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",
         [0, 3_600],
-        "restore a history only once it has been unchanged for this long; with a shorter time than the default, a market that still writes to it may go unnoticed",
+        "before restoring, wait until the old market has archived nothing for this long, and refuse if it writes meanwhile. With less than the default, a running market may seem stopped",
         archiveWriteIntervalSecondsMax,
       ),
       data,
@@ -97,7 +97,7 @@ export const dataSubcommands = {
     },
     notes: [
       "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
-      "`recover` replays each version of the market's history that it finds, to count its orders. For that, it needs room for one more database in the data directory.",
+      "`recover` needs room for one more database in the data directory, to count the orders of each choice.",
     ],
   }),
   restore: subcommand({
@@ -114,28 +114,30 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "which changes from after the restored moment are not copied into the new market: cancellations, returns, refunds, payments, fulfillments, an order number (all its changes), or an archived market's id (all its changes); may be repeated",
+        "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments or fulfillments), the order's number, or the id of the archived market that made them; may be repeated",
       ),
       staging: toggle(
-        "make a copy that cannot harm the original: it has no webhooks, keeps its log itself whatever --log says, and refuses --archive",
+        "make a test copy that cannot harm the original: it has no webhooks, ignores --log, and refuses --archive",
       ),
       "keep-log": toggle(
-        "rebuild only the databases of the stopped market in --data, which keeps its log and the orders in it",
+        "rebuild the databases of the stopped market in --data, keeping every order in its log",
       ),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
       ),
-      log: engineOrEmbeddedFlag("external engine that will keep the log, as for `up --log` (default: none)"),
+      log: engineOrEmbeddedFlag(
+        "address of the etcd or PostgreSQL that will keep the log, as for `up --log` (default: none)",
+      ),
       replaces: engineFlag(
-        "the --log address of the stopped market that the new one replaces; the old log is sealed against further use",
+        "the --log address of the stopped market that the new one replaces; the old market can then never sell again",
       ),
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,
     },
     notes: [
       "Start the new market with `up --data DIR`, and the same --log if you gave one.",
-      "With --keep-log, the source may also be a replica's log that was never compacted, such as data/order-1/log.",
+      "With --keep-log, FILE may be a replica's log, such as data/order-1/log, if it still has all its entries.",
     ],
   }),
   archive: subcommand({
