@@ -356,7 +356,10 @@ test("a refund in a third timeline is announced and listed, also after that time
     assert.equal((await inspect(snapshot.path)).refunded, "1");
     const listed = JSON.parse(readFileSync(join(snapshot.path, "not-carried.jsonl"), "utf8"));
     assert.partialDeepStrictEqual(listed, { order: 0, kind: "order-refunded", reason: "other-timeline" });
-    assert.ok(text.includes(`Cannot carry over shipments and refunds from ${listed.history}.`), text);
+    assert.ok(
+      text.includes(`Cannot carry over shipments and refunds from ${listed.history}. An earlier`),
+      text,
+    );
   }
 });
 

@@ -13,6 +13,7 @@ import { openArchive } from "../../storage/archive/objects/location.ts";
 import { MemoryObjects } from "../../storage/archive/objects/objects.test-support.ts";
 import { objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { listHistoriesAt } from "../../storage/archive/reading/find-market.ts";
+import type { NamedHistory } from "../../storage/archive/reading/related-histories.ts";
 import { writeAcceptedLoss } from "../../storage/archive/shipping/accepted.ts";
 import { acknowledgeWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import { ForkingShop } from "../../storage/archive/timelines/forking-shop.test-support.ts";
@@ -188,6 +189,37 @@ test("a restore warns of the order numbers in a forked folder, until its histori
   for (const { id, timeline } of await listHistoriesAt(location, shop.origin.cluster))
     await writeAcceptedLoss(restored.objects, id, present(timeline, "a timeline").end);
   assert.equal(await countWarnings(), 0);
+});
+
+test("a restore warns of another timeline whose end is damaged", async (t) => {
+  const { location, shop, output } = await setUp(t);
+  const copy = shop.copy();
+  await shop.sell(1).archive();
+  await (await (await copy.start()).sell(2).archive()).sell(1).archive();
+  await copy.objects.put(present(copy.leader.lastSegment, "a segment").key, new Uint8Array(9));
+  const said: string[] = [];
+  const recorded = { ...output, say: (line: string) => said.push(line) };
+  const path = join(location, shop.origin.cluster, markOfShop(shop));
+  await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
+  assert.match(`${said}`, /its last shipments and refunds are unknown/);
+});
+
+test("a restore does not load the state of an idle copy's timeline", async (t) => {
+  const { location, shop, output, restoredOrders } = await setUp(t);
+  const copy = shop.copy();
+  await shop.sell(1).archive();
+  await (await copy.start()).archive();
+  const histories = await listHistoriesAt(location);
+  const own = present(
+    histories.find(({ timeline }) => timeline?.marks.has(markOfShop(shop))),
+    "a timeline",
+  );
+  assert.equal(histories.length, 2);
+  // Loading a timeline without full copies would cause a warning, and `output` fails on any.
+  t.mock.method(output.progress, "trackArchive", (archive: NamedHistory) =>
+    archive.id === own.id ? archive : { ...archive, inventory: { ...archive.inventory, copies: [] } },
+  );
+  assert.equal(await restoredOrders(own.location), 3);
 });
 
 test("a log that was set back does not inherit the loss of another market's orders", async (t) => {

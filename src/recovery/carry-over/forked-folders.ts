@@ -5,6 +5,7 @@
  */
 import { orderNumberOf } from "../../app/carried-changes.ts";
 import { position } from "../../lib/units.ts";
+import { classifyCommandsAfter } from "../../storage/archive/comparison/missing-sales.ts";
 import { replayInMemory } from "../../storage/archive/reading/market-summary.ts";
 import {
   type NewestState,
@@ -12,7 +13,8 @@ import {
   withNewestState,
 } from "../../storage/archive/reading/newest-state.ts";
 import type { NamedHistory } from "../../storage/archive/reading/related-histories.ts";
-import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
+import { markOf } from "../../storage/archive/timelines/marks.ts";
 import { findForkPosition } from "./fork.ts";
 import type { HistoryReadOptions } from "./given-up-history.ts";
 import {
@@ -25,7 +27,7 @@ import {
 
 /** Returns `listed`, followed by the other changes of `histories` that `restored` lacks. Call it after carrying over. */
 export async function addChangesOfForkedFolders(
-  options: HistoryReadOptions,
+  options: HistoryReadOptions & { readonly archive: ArchivedMarket },
   restored: ReplayedMarket,
   histories: readonly NamedHistory[],
   listed: readonly UncarriedChange[],
@@ -35,7 +37,14 @@ export async function addChangesOfForkedFolders(
   for (const history of histories.filter(({ id }) => !options.undo?.has(id))) {
     const known = new Set(all.map(keyOf));
     try {
-      const compare = (end: NewestState) => findLacked(restored, history, end);
+      if (await hasNoOwnSales(history, options.archive)) continue;
+      const compare = (end: NewestState): Promise<readonly UncarriedChange[]> => {
+        if (end.problem !== undefined)
+          options.warn(
+            `${history.location} cannot be read to its end (${end.problem}), so its last shipments and refunds are unknown.`,
+          );
+        return findLacked(restored, history, end);
+      };
       const small = await replayInMemory(history);
       const lacked = await (small ? compare(small) : withNewestState(history, options, compare));
       all = all.concat(lacked.filter((each) => !known.has(keyOf(each))));
@@ -46,6 +55,13 @@ export async function addChangesOfForkedFolders(
     }
   }
   return all;
+}
+
+/** Whether the log proves that `history` has no sales that `source` lacks. That saves a replay, and its disk space. */
+async function hasNoOwnSales(history: ArchivedMarket, source: ArchivedMarket): Promise<boolean> {
+  const marks = new Set(source.inventory.segments.map(markOf));
+  const shared = history.inventory.segments.findLast((segment) => marks.has(markOf(segment)));
+  return shared !== undefined && (await classifyCommandsAfter(history, shared.last)) === "harmless";
 }
 
 async function findLacked(

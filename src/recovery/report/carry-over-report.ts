@@ -17,7 +17,7 @@ const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
   conflict: "have conflicting changes, of which only a part could be recorded",
   "beyond-damage": "may have been shipped or refunded after the damaged part of the archive",
   "other-timeline":
-    "can be shipped or refunded twice, because another timeline changed them (unless that was a test copy)",
+    "can be shipped or refunded twice, because another timeline changed them (unless that was a test copy, or you have undone or re-entered those changes)",
   "not-written-off": "have shipped more units than the restored stock had",
   "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
   "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",

@@ -300,7 +300,7 @@ function describeChoice(choice: Choice, survey: Survey): string {
       : []),
     ...listUncarriedSources(choice, facts).map(
       (other) =>
-        `Cannot carry over shipments and refunds from ${sourceName(other)}. If that served customers, compare its orders first, or you may ship or refund twice.`,
+        `Cannot carry over shipments and refunds from ${sourceName(other)}. ${isLocal(sourceOf(choice)) || isLocal(other) ? "If that served customers, compare its orders first, or you may ship or refund twice." : "An earlier restore may have done so. This one lists any that are missing."}`,
     ),
   ]
     .map((line) => `      ${line}`)

@@ -219,7 +219,7 @@ async function examineOwnHistory(
 
 /**
  * Counts what another history of this market has sold since it forked from the local one. `decided` is `ignored` without
- * what only another host has passed over, and warned of.
+ * the archive's undecided records (shipping/accepted.ts). This host has yet to warn of the changes that only those cover.
  */
 async function examineSibling(
   comparison: ComparisonContext & { readonly decided: readonly string[] },
