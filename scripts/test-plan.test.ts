@@ -3,7 +3,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "./check.ts";
-import { quickStages, testGroups } from "./test-plan.ts";
+import { quickStages, slowStages, testGroups } from "./test-plan.ts";
 
 // A file with only long tests would fail `npm test` for having no tests. CI would not notice, because it runs the long
 // tests too.
@@ -18,4 +18,12 @@ test("every test file that `npm test` loads has at least one test that is not re
     },
   );
   assert.deepEqual(empty, []);
+});
+
+test("the hosted workflow runs every group of CI exactly once", () => {
+  const workflow = readFileSync(join(root, ".github/workflows/ci.yml"), "utf8");
+  assert.deepEqual(
+    Array.from(workflow.matchAll(/--only ([\w-]+)/g), ([, group]) => group).sort(),
+    ["check", ...[...quickStages, ...slowStages].flatMap((stage) => stage.groups)].sort(),
+  );
 });

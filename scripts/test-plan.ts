@@ -25,6 +25,7 @@ export interface TestStage {
 }
 
 const conformanceImport = /^import .*\/conformance\.test-support\.ts";$/m;
+const browserImport = /\/browser\.test-support\.ts";$/m;
 const faultTests =
   /^test\/processes\/(copies|disks|host-faults|host-identity|hosts|links|lost-log|membership|postgres-log|promises|recovery|self-healing|stopping|torture)\.test/;
 
@@ -50,6 +51,12 @@ const defineTestGroup = (name: string, files: RegExp, limitMs: number): TestGrou
   limitMs,
 });
 
+const defineImportingGroup = (name: string, source: RegExp, limitMs: number): TestGroup => ({
+  name,
+  matches: (file) => source.test(readFileSync(resolve(root, file), "utf8")),
+  limitMs,
+});
+
 export const testGroups: readonly TestGroup[] = [
   defineTestGroup("readme", /^test\/processes\/readme\./, 600_000),
   defineTestGroup(
@@ -58,11 +65,7 @@ export const testGroups: readonly TestGroup[] = [
     600_000,
   ),
   { name: "long-unit", matches: (file) => longUnitTests.some((each) => each.test(file)), limitMs: 600_000 },
-  {
-    name: "conformance",
-    matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
-    limitMs: 600_000,
-  },
+  defineImportingGroup("conformance", conformanceImport, 600_000),
   defineTestGroup("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
   // Only `npm run prove` runs these tests, because cheaper tests cover the same behaviour:
   // - forget-customer: readers.test.ts also erases a customer.
@@ -84,6 +87,8 @@ export const testGroups: readonly TestGroup[] = [
   defineTestGroup("spreadsheets", /^test\/spreadsheets\//, 900_000),
   defineTestGroup("tiers", /^test\/processes\/tiers-/, 600_000),
   defineTestGroup("faults", faultTests, 600_000),
+  defineTestGroup("operators", /^test\/operators\//, 600_000),
+  defineImportingGroup("browsers", browserImport, 600_000),
   defineTestGroup("processes", /./, 600_000),
 ];
 
@@ -115,7 +120,7 @@ export function assignFilesToProcesses(
     if (ownProcessPattern.test(readFileSync(resolve(root, file), "utf8"))) return file;
     if (file.startsWith(ordersFolder)) return ordersFolder;
     if (isByFolder) return dirname(file).split("/", 2).join("/");
-    return group === "processes" && !slowestFiles.includes(file)
+    return ["operators", "browsers", "processes"].includes(group) && !slowestFiles.includes(file)
       ? Math.floor(shorter++ / filesPerProcess)
       : file;
   };
@@ -130,7 +135,7 @@ export const quickStages: readonly TestStage[] = [
 export const slowStages: readonly TestStage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 2 },
   { groups: ["tiers"], concurrency: 2 },
-  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
+  { groups: ["servers", "faults", "operators", "browsers", "processes", "long-unit"], concurrency: 3 },
 ];
 
 /** Only `npm run prove` runs these stages. Some need programs that CI does not install, so all their tests may be skipped. */

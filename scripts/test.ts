@@ -7,13 +7,14 @@
  *     node scripts/test.ts --changed        only the files that local changes can affect; also with --all or --only
  *     node scripts/test.ts --all            `npm run test:all`: standard sizes and the slow groups too; installs what they need
  *     node scripts/test.ts --only unit      one group (may be repeated)
- *     node scripts/test.ts FILE…            these files; with --all, at standard sizes
+ *     node scripts/test.ts FILE…            these files, without a build first; also with --all or --full
  *     node scripts/test.ts --full           `npm run prove`: the long programs, then all groups at full depth; also with --only
  *     node scripts/test.ts --full --torture-minutes 60
  *
  * Tests read how thorough to be (quick, standard or full) from BAZAAR_TEST_DEPTH. With --full, they also get a new
  * random seed in BAZAAR_TEST_SEED (test-seed.ts).
  */
+
 import { randomInt } from "node:crypto";
 import { globSync } from "node:fs";
 import { relative, resolve } from "node:path";
@@ -23,6 +24,7 @@ import { present } from "../src/lib/assert.ts";
 import { isMarketConfigVariable } from "../src/lib/command-line/setting.ts";
 import { root, runChecks, toolEnvironment } from "./check.ts";
 import { provideTestTools } from "./debian-tools.ts";
+import { rebuildStaleBundles } from "./stale-bundles.ts";
 import { affectedByChanges } from "./test-changes.ts";
 import { type FileTally, isCi, runProgram, runTestFiles } from "./test-file.ts";
 import {
@@ -195,21 +197,22 @@ if (full) {
 }
 const startedAt = performance.now();
 const groupResults: GroupResult[] = [];
+const missing = [...slowGroupNames, ...proveGroupNames].some((name) => selectedGroups.has(name))
+  ? provideTestTools()
+  : [];
+if (missing.length > 0) {
+  const problem = isCi ? "FAILED: programs are missing, and CI=true" : "some tests will be skipped";
+  console.log(`${problem}; to run all tests: apt-get install ${missing.join(" ")}`);
+  if (isCi) process.exit(1);
+}
 if (positionals.length > 0) {
   const jobs = positionals.map((file) =>
     createTestFilesJob([relative(root, resolve(file))], "files", 600_000),
   );
   groupResults.push(...(await runJobs(jobs, 1)));
 } else {
-  const missing = [...slowGroupNames, ...proveGroupNames].some((name) => selectedGroups.has(name))
-    ? provideTestTools()
-    : [];
-  if (missing.length > 0) {
-    const problem = isCi ? "FAILED: programs are missing, and CI=true" : "some tests will be skipped";
-    console.log(`${problem}; to run all tests: apt-get install ${missing.join(" ")}`);
-    if (isCi) process.exit(1);
-  }
   if (selectedGroups.has("check")) groupResults.push(await runStaticChecks());
+  if (!(await rebuildStaleBundles(root))) process.exit(1);
   for (const [group, commands] of Object.entries(longTestProgramsByGroup)) {
     const jobs = commands.map(
       (name): Job => ({ names: [name], group, run: () => runProgram(name, fullDepthTimeLimitMs) }),

@@ -5,6 +5,10 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      parts:
+        description: A JSON list with the arguments of .ci/run for each job. By default, the jobs run all groups.
+        type: string
 
 permissions:
   contents: read
@@ -17,6 +21,20 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        # scripts/test-plan.test.ts checks that every group is here.
+        part: >-
+          ${{ fromJSON(inputs.parts || '[
+          "--only check --only conformance --only cluster --only unit --only readme --only simulator",
+          "--only histories --only engine-histories --only tiers --only servers",
+          "--only long-unit",
+          "--only faults",
+          "--only operators",
+          "--only browsers",
+          "--only processes"
+          ]') }}
     # As root on Debian, the tests install the servers that they need (scripts/debian-tools.ts).
     container:
       image: node:24-bookworm
@@ -36,4 +54,4 @@ jobs:
           init-shell: none
       # The checkout belongs to the runner's user, and the tests run as root.
       - run: chown -R root:root .
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}

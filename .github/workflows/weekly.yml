@@ -32,3 +32,9 @@ jobs:
           persist-credentials: false
       - run: npm ci
       - run: ${{ matrix.command }}
+
+  # CI runs only two of these tests. The others take longer, and draw their damage from a new seed.
+  self-healing:
+    uses: ./.github/workflows/ci.yml
+    with:
+      parts: '["--full test/processes/self-healing.test.ts"]'
