@@ -62,13 +62,18 @@ test("docs/operations.md gives a valid service, whose shop sells through Caddy, 
   await startProxy(t, "caddy", port, reader.localize(codeBlock("operations", "reverse_proxy")));
   assert.equal((await request(port, token, "/orders", oneMug)).number, 0);
 
-  await call(`http://127.0.0.1:${port}/holds`, { token, body: { name: "Shirt", quantity: 6 } });
+  await request(port, token, "/holds", { name: "Shirt", quantity: 4, customer: "ben" });
+  const body = { name: "Shirt", quantity: 2, customer: "ada" };
+  await call(`http://127.0.0.1:${port}/holds`, { token, body });
   await eventually("the refusal in the log", () => reader.serverOutput().includes("refusedItem"));
   await reader.save("journal", reader.serverOutput());
-  await reader.follow(codeBlock("monitoring", "$ journalctl").replace(/journalctl [^>]*/, "cat journal "));
+  const position = present(/"position":(\d+).*refusedItem/.exec(reader.serverOutput())?.[1], "a position");
+  reader.replacements.set(/journalctl [^|]*/g, "cat journal ").set(/\b37\b/g, position);
+  for (const text of ["--since today", "log show", "--until"])
+    await reader.follow(codeBlock("monitoring", text));
 });
 
-test("docs/backups.md undoes a wrong import in both ways, restores a file, and starts a staging copy", async (t) => {
+test("docs/backups.md goes back to before a wrong import, restores a file, and starts a staging copy", async (t) => {
   const reader = await GuideReader.open(t);
   const { directory } = reader.terminal;
   const stagingPort = await choosePort();
@@ -86,12 +91,10 @@ test("docs/backups.md undoes a wrong import in both ways, restores a file, and s
   await waitUntilArchived(reader, "8 orders");
   await reader.follow(codeBlock("backups", "--check"));
 
-  reader.replacements.set("2027-03-01T09:14", new Date().toISOString());
+  reader.replacements.set("2026-01-05T09:14", new Date().toISOString());
   await reader.importItems("sku,price\nMUG-1,1.25\nCUP-1,0.80");
   for (const [i, quantity] of [2, 1, 4].entries())
     await send("/orders", { name: "Mug", quantity, reference: `pi_${8 + i}` });
-  await reader.save("prices.csv", codeBlock("backups", "sku,price"));
-  await reader.follow(codeBlock("backups", "import prices.csv"));
 
   await reader.type(codeBlock("backups", "bazaar backup"));
   await reader.type(codeBlock("backups", "--staging"));
