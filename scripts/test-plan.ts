@@ -71,10 +71,10 @@ export const testGroups: readonly TestGroup[] = [
   // - forget-customer: readers.test.ts also erases a customer.
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
-  // - server-guides: other tests run the same subcommands, but do not take them from the pages.
+  // - server-guides, tool-guides: other tests run the same subcommands, but do not take them from the pages.
   defineTestGroup(
     "variants",
-    /^test\/processes\/(forget-customer|orders-first|record-label|server-guides)\./,
+    /^test\/processes\/(forget-customer|orders-first|record-label|server-guides|tool-guides)\./,
     600_000,
   ),
   defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/(advice|frozen))\//, 300_000),

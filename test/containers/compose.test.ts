@@ -11,6 +11,7 @@ import {
   EtcdCluster,
   skipWithoutEtcd,
 } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { codeBlock, GuideReader } from "../processes/guide-reader.test-support.ts";
 import { registerCleanup } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import { ComposeProject } from "./compose-project.ts";
@@ -25,7 +26,7 @@ import {
   writeSecret,
 } from "./container.ts";
 import { buildImage } from "./image.ts";
-import { podman, providePodman } from "./podman.ts";
+import { podman, podmanFlags, providePodman } from "./podman.ts";
 import { runDependentStep } from "./step.ts";
 
 const compose = provideCondaProgram("docker-compose") ?? "";
@@ -50,6 +51,32 @@ function findLeaderHost(hosts: readonly Container[]): Promise<Container> {
 
 describe("the compose files", { skip }, () => {
   before(() => buildImage(testImageTag));
+
+  test("the guide's own commands create the secrets, place an order, and check the shop", async (t) => {
+    const etcd = await EtcdCluster.start(3);
+    registerCleanup(t, () => etcd.close());
+    const project = await ComposeProject.read(t, compose, "compose.yaml");
+    const reader = await GuideReader.open(t);
+    await reader.type(codeBlock("containers", "cd deploy").replace("deploy", project.directory));
+    const start = (service: string): Promise<Container> =>
+      Container.start(t, project.containerSpec(service, etcd.url()));
+    const hosts = await Promise.all([start("bazaar-1"), start("bazaar-2"), start("bazaar-3")]);
+    for (const each of hosts) await each.waitUntilHealthy();
+    reader.replacements
+      .set("docker compose exec", `podman ${podmanFlags.join(" ")} exec`)
+      .set("bazaar-1", hosts[0].name)
+      .set(":8002", `:${hosts[1].port}`);
+    const [addKey, ...order] = codeBlock("containers", "key add").split("\n");
+    reader.replacements.set("SECRET", await reader.addKey(addKey));
+    assert.match(await reader.type(order.join("\n")), /"number":0/);
+    await reader.type(order.join("\n"));
+    await waitUntilArchived(hosts[0], 2);
+    // `doctor` exits with 3, because the tests' containers have a low limit on open files.
+    reader.replacements.set("bazaar doctor", "bazaar doctor || test $? = 3");
+    const report = await reader.type(codeBlock("containers", "bazaar doctor"));
+    assert.match(report, /^ok +processes, tls.* 2 orders/ms);
+    assert.doesNotMatch(report, /^warning +\b(?!limits)/m);
+  });
 
   test("three hosts keep every order through stops, a kill, a lost volume, an upgrade and a restore", async (t) => {
     const etcd = await EtcdCluster.start(3);

@@ -6,15 +6,15 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 
-const commits = { "0.6": "e55185d0", "0.7": "68319336", "0.8": "b680c0e6" } as const;
-type Release = keyof typeof commits;
+export const releaseCommits = { "0.6": "e55185d0", "0.7": "68319336", "0.8": "b680c0e6" } as const;
+type Release = keyof typeof releaseCommits;
 const root = join(import.meta.dirname, "../..");
 
 /** The options of a test that needs this release. */
 export const needsRelease = (release: Release): { readonly skip: string | false } => ({
   skip:
-    spawnSync("git", ["cat-file", "-e", commits[release]], { cwd: root }).status !== 0 &&
-    `git does not have the commit ${commits[release]}`,
+    spawnSync("git", ["cat-file", "-e", releaseCommits[release]], { cwd: root }).status !== 0 &&
+    `git does not have the commit ${releaseCommits[release]}`,
 });
 
 /** Returns the root of the files, which are deleted after the test. */
@@ -23,7 +23,7 @@ export function checkOutRelease(t: TestContext, release: Release): URL {
   t.after(() => rmSync(directory, { recursive: true }));
   const archive = join(directory, "release.tar");
   const paths = ["examples/drop", "src/client", "src/lib", "docs/pay*.md", "package.json", "tsconfig.json"];
-  execFileSync("git", ["archive", "--output", archive, commits[release], ...paths], { cwd: root });
+  execFileSync("git", ["archive", "--output", archive, releaseCommits[release], ...paths], { cwd: root });
   execFileSync("tar", ["-xf", archive, "-C", directory]);
   symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
   return pathToFileURL(`${directory}/`);

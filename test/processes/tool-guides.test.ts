@@ -1,0 +1,185 @@
+/** Follows the guides to installing, upgrading and recovering Bazaar, and to its tools. Each command is taken from its page. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import manifest from "../../package.json" with { type: "json" };
+import { latestRules } from "../../src/app/schema.ts";
+import { present } from "../../src/lib/assert.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import {
+  PostgresCluster,
+  skipWithoutPostgres,
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
+import { needsRelease, releaseCommits } from "../payouts/old-release.ts";
+import { codeBlock, GuideReader } from "./guide-reader.test-support.ts";
+import { showsOutput } from "./guide-steps.test-support.ts";
+import { registerCleanup } from "./market.test-support.ts";
+import { root } from "./terminal.test-support.ts";
+
+/** Returns the first command in the sentences of docs/`page`.md that begins with `bazaar` and these words. */
+function inlineCommand(page: string, words: string): string {
+  const text = readFileSync(join(root, `docs/${page}.md`), "utf8");
+  return present(new RegExp(`\`(bazaar ${words}[^\`]*)\``).exec(text)?.[1], `bazaar ${words} in ${page}.md`);
+}
+
+/** Orders one unit, and returns the order's number. */
+const placeOrder = async ({ port }: GuideReader, token: string, name: string): Promise<unknown> =>
+  dataOf(await call(`http://127.0.0.1:${port}/orders`, { token, body: { name, quantity: 1 } })).number;
+
+/** Makes the npm scripts work in the reader's folder. */
+const linkCheckout = `cp '${root}package.json' .; ln -s '${root}bin' '${root}scripts' '${root}node_modules' .`;
+
+test("docs/install.md installs the command into a project", async (t) => {
+  const reader = await GuideReader.open(t);
+  reader.replacements.clear();
+  reader.replacements
+    .set("npm pack", `npm pack '${root}'`)
+    .set("npm install", "npm install --prefer-offline --no-audit");
+  await reader.type("rm .bin/bazaar; mkdir bazaar my-project; echo {} > my-project/package.json; cd bazaar");
+  await reader.type(codeBlock("install", "npm pack"));
+  assert.equal(await reader.type(codeBlock("install", "alias")), `${manifest.version}\n`);
+});
+
+test(
+  "docs/upgrade.md upgrades a shop from 0.8, and goes back to its backup",
+  needsRelease("0.8"),
+  async (t) => {
+    const reader = await GuideReader.open(t);
+    const { directory } = reader.terminal;
+    const install = (from: string) =>
+      reader.type(`ln -sf '${from}/bin/bazaar.mjs' '${directory}/.bin/bazaar'`);
+    const run = (words: string) => reader.type(inlineCommand("upgrade", words));
+    const up = `${inlineCommand("upgrade", "up --config")} --standalone`;
+    await reader.type(`mkdir old; ln -s '${root}node_modules' old
+    git -C '${root}' archive ${releaseCommits["0.8"]} bin src package.json | tar -x -C old`);
+    await install(`${directory}/old`);
+    await reader.openShop(up);
+    const token = await reader.addKey("bazaar key add web --scope checkout");
+    await placeOrder(reader, token, "Mug");
+
+    assert.equal(await run("--version"), "0.8.0\n");
+    await run("backup");
+    await run("down");
+    await install(root);
+    await reader.type(up);
+    await eventually(
+      "the new rules",
+      async () => new RegExp(`"rules": ?${latestRules}`).test(await run("status --json")),
+      60_000,
+    );
+    await run("doctor");
+    assert.equal(await placeOrder(reader, token, "Mug"), 1);
+
+    await run("down");
+    await install(`${directory}/old`);
+    await run("restore");
+    await reader.type(`${up} --data old-data --archive old-archive`);
+    const newToken = await reader.addKey("bazaar key add new --scope admin --data old-data");
+    assert.equal(await placeOrder(reader, newToken, "Mug"), 1);
+  },
+);
+
+test("docs/recovery.md keeps 7 orders after PostgreSQL comes back with 5", {
+  skip: skipWithoutPostgres,
+}, async (t) => {
+  const postgres = await PostgresCluster.start("primary", "standby");
+  registerCleanup(t, () => postgres.close());
+  const reader = await GuideReader.open(t);
+  const [log, token] = [postgres.url("shop"), "cd".repeat(32)];
+  const database = `--dbname '${log.split("?")[0]}'`;
+  const up = "bazaar up --catalogs 0";
+  await reader.type(`export PATH="$PATH:${findPostgresPrograms()}" BAZAAR_JOIN='${log}' BAZAAR_ARCHIVE="$PWD/archive" \
+    BAZAAR_HOST_NAME=a BAZAAR_CREATE_ON=a BAZAAR_ORDERS=1 BAZAAR_SECRET=${"ab".repeat(32)} BAZAAR_TOKEN=${token}`);
+  await reader.type(up);
+  for (let count = 1; count <= 7; count++) {
+    await placeOrder(reader, token, "FishCo");
+    if (count === 5) await reader.type(`pg_dump ${database} --format=custom --file dump`);
+  }
+  await eventually(
+    "7 orders in the archive",
+    async () => (await reader.type("bazaar restore archive --check || true")).includes("7 orders"),
+    60_000,
+  );
+  await reader.type(`bazaar down; rm -r data; pg_restore ${database} --clean dump`);
+
+  // The page shows only a part of the report, and has other paths and ids.
+  const recover = inlineCommand("recovery", "recover");
+  const shown = codeBlock("recovery", "Keeps 7 orders").replace(/\/archive\/\w+|\b[\da-f]{8}\b|\n/g, "…");
+  const report = await reader.type(recover);
+  assert(showsOutput(`…${shown}…`, report), report);
+  const choice = /restore-archive-\w+/g;
+  reader.replacements.set(choice, present(report.match(choice)?.[0], "a choice"));
+  await reader.type(`${codeBlock("recovery", "bazaar recover --choose")} --quiet-for 0`);
+  await reader.type(up);
+  // `doctor` exits with 3, because it warns that this market is open and has only one host.
+  assert.match(await reader.type(`${inlineCommand("recovery", "doctor")} || test $? = 3`), /^ok .*engine/m);
+  assert.equal(await placeOrder(reader, token, "FishCo"), 7);
+});
+
+test("docs/command-line.md shows the real columns, verdicts and steps of a trace", async (t) => {
+  const reader = await GuideReader.open(t);
+  await reader.type("bazaar up --frontends 1 --catalogs 0");
+  const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, "").replace(/ +/g, " ");
+  const missingLines = (shown: string, output: string): readonly string[] =>
+    withoutNumbers(shown)
+      .split("\n")
+      .filter((line) => !withoutNumbers(output).includes(line.trim()));
+
+  await reader.start(`${inlineCommand("command-line", "watch")} --requests`, /./);
+  const trace = codeBlock("command-line", "POST /orders");
+  // The steps depend on what is cached, and on whether the front-end already has its lease and traces requests.
+  await eventually("every step of the trace", async () => {
+    await call(`http://127.0.0.1:${reader.port}/stocks/FishCo`);
+    await call(`http://127.0.0.1:${reader.port}/orders`, { body: { name: "FishCo", quantity: 1 } });
+    return missingLines(trace, reader.serverOutput()).length === 0;
+  }).catch(() => assert.fail(reader.serverOutput().slice(0, 5_000)));
+
+  const report = await reader.type(
+    `${inlineCommand("command-line", "shop")} --url http://127.0.0.1:8000 --seed 1`,
+  );
+  assert.deepEqual(missingLines(codeBlock("command-line", "verified:"), report), [], report);
+  for (const [words, column] of [
+    ["status", "RESTARTS"],
+    ["log show", "OUTCOME"],
+    ["export", "order_number"],
+  ] as const) {
+    const headings = (text: string) =>
+      text
+        .split("\n")
+        .find((line) => line.includes(column))
+        ?.trim()
+        .split(/ +/);
+    assert.deepEqual(
+      headings(await reader.type(inlineCommand("command-line", words))),
+      headings(codeBlock("command-line", column)),
+    );
+  }
+});
+
+test("docs/playground.md builds a playground with the stories that it lists, and one with a bug", async (t) => {
+  const reader = await GuideReader.open(t);
+  await reader.type(linkCheckout);
+  const stories = (text: string) => present(text.match(/#story=[\w-]+/g)?.sort(), "stories");
+  assert.deepEqual(
+    stories(await reader.type(codeBlock("playground", "npm run playground"))),
+    stories(readFileSync(join(root, "docs/playground.md"), "utf8")),
+  );
+  await reader.type(codeBlock("playground", "--mutant").replace("/tmp/", ""));
+  await reader.type("grep -q 'with the deliberate bug' broken.html");
+});
+
+test("docs/course/tiers.md starts five tiers, whose replicas record the same order", async (t) => {
+  const reader = await GuideReader.open(t);
+  await reader.type(linkCheckout);
+  const addresses = codeBlock("course/tiers", '"frontend-1"').replace(/10\.0\.0\.\d/g, "127.0.0.1");
+  for (const [port] of addresses.matchAll(/:\d+/g)) reader.replacements.set(port, `:${await choosePort()}`);
+  await reader.save("addresses.json", addresses);
+  for (const command of codeBlock("course/tiers", "tier flask").split("\n"))
+    await reader.start(`${command} --addresses addresses.json`, /listens on/);
+  reader.replacements.set("curl", "curl -fsS");
+  assert.match(await reader.type(codeBlock("course/tiers", "diff")), /"order_no": 1\b.*"Stock1"/s);
+});
