@@ -183,3 +183,34 @@ test("docs/course/tiers.md starts five tiers, whose replicas record the same ord
   reader.replacements.set("curl", "curl -fsS");
   assert.match(await reader.type(codeBlock("course/tiers", "diff")), /"order_no": 1\b.*"Stock1"/s);
 });
+
+/** Types a page's `npm start` in a checkout. */
+async function startMarket(reader: GuideReader, command: string): Promise<void> {
+  await reader.type(linkCheckout);
+  await reader.start(command, /ready in/);
+}
+
+test("docs/configuration.md passes flags through npm, and a variable overrides its file", async (t) => {
+  const reader = await GuideReader.open(t);
+  reader.replacements.set("8080", `${reader.port}`).set("/var/lib/bazaar", "own-data");
+  await startMarket(reader, codeBlock("configuration", "npm start"));
+  assert.equal((await call(`http://127.0.0.1:${reader.port}/products/Tux`)).status, 200);
+  await reader.save("bazaar.json", codeBlock("configuration", "min-access"));
+  await reader.type(`mkdir tls
+    openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout tls/key.pem -out tls/cert.pem`);
+  const settings = await reader.type("BAZAAR_HOST=127.0.0.2 bazaar config --config bazaar.json");
+  for (const line of [/min-access +shop/, /host +127\.0\.0\.2/]) assert.match(settings, line);
+});
+
+test("docs/course/published-protocol.md loses a confirmed order, and shows a stale item", async (t) => {
+  const reader = await GuideReader.open(t);
+  const block = (text: string) => codeBlock("course/published-protocol", text);
+  reader.replacements.set("/tmp/course", "course").set("curl", "curl -s -w '\\n'");
+  const replies = async (text: string) => (await reader.type(block(text))).match(/^\{.*/gm) ?? [];
+  await startMarket(reader, block("npm start").replace(/\n.*/, ""));
+  const [, found, lost] = await replies("--stay-down");
+  assert.match(`${found}\n${lost}`, /FishCo.*\n.*order not found/);
+  const [before, placed, after] = await replies("--one-way");
+  assert.match(`${before}\n${placed}`, /BoarCo.*\n.*transaction_number/);
+  assert.equal(after, before);
+});
