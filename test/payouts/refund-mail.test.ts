@@ -38,10 +38,11 @@ const paidByCard: readonly Case[] = [
   ["staff", exchange("Shirt"), cancel()],
   ["staff", exchange("Shirt"), pay("unpaid"), cancel()],
   ["12.50", takeBack({ refundMinor: 0 }), correct({ refundMinor: 1250 })],
-  ["3.00 staff", refund(300), correct({ refundMinor: 0 })],
+  ["3.00 0.00 3.00", refund(300), correct({ refundMinor: 0 }), refund(300)],
+  ["20.00 2.00 7.00", refund(2000), correct({ refundMinor: 200 }), refund(500)],
   ["3.00", refund(300, cash), correct({ paidElsewhere: false })],
   ["20.00 25.00", refund(2000), cancel(), correct({ refundMinor: 200 })],
-  ["3.00 staff", refund(300), reverse, refund(300)],
+  ["3.00 0.00 3.00", refund(300), reverse, refund(300)],
   ["3.00", refund(300), pay("provider", { reference: "other" })],
 ];
 const placedWithoutPayment: readonly Case[] = [
@@ -61,7 +62,9 @@ async function openShop(t: TestContext) {
     `${program.replace("export ", "")}; mailRefund`,
     {
       process: { env: {} },
-      console: { log: (line: string) => printed.push(/^Mail .* (\S+)\.$/.exec(line)?.[1] ?? "staff") },
+      console: {
+        log: (line: string) => printed.push(/^(?:Mail|Correction) .* (\S+)\.$/.exec(line)?.[1] ?? "staff"),
+      },
       async fetch(url: string): Promise<Response> {
         const data = await shop.ok(`GET ${new URL(url).pathname}`);
         await afterNextRead.shift()?.();
