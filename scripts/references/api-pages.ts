@@ -285,7 +285,7 @@ function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
   return [
     "# Objects",
     "This page describes the objects in the bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
-    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. A field that several objects share is described once, and the other objects link to that description. If the field's type differs there, the type follows its name in parentheses. If a request accepts `null` for a field, sending `null` removes the field's value.",
+    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. A field that several objects share is described once, and the other objects link to that description. If the field has another type in the linking object, that type follows the field's name in parentheses. If a request accepts `null` for a field, sending `null` removes the field's value.",
     "## Common",
     "These fields mean the same in many objects, whose sections link here.",
     ...common,

@@ -80,14 +80,18 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       `${metadataLimits.keys} keys of ${metadataLimits.keyCodePoints} characters; ${metadataLimits.valueCodePoints} characters in a value; ${formatBytes(metadataLimits.bytes)} in all`,
       "400; 422 if adding to stored metadata exceeds the limit",
     ],
-    ["[parts](stock.md#parts-of-an-order) of an order or hold", requestLimits.partsPerOrder, 422],
     [
-      "[parts](stock.md#parts-of-an-order) of an order's returns",
+      "[parts](stock.md#parts-of-an-order) (such as lines) of an order or hold",
+      requestLimits.partsPerOrder,
+      422,
+    ],
+    [
+      "[parts](stock.md#parts-of-an-order) (lines and bundle components) of an order's returns",
       requestLimits.returnedPartsPerOrder,
       "422, unless the request returns all remaining units",
     ],
     [
-      "[parts](stock.md#parts-of-an-order) of an order's fulfillments and their cancellations",
+      "[parts](stock.md#parts-of-an-order) (lines and bundle components) that an order's fulfillments list, plus those that their cancellations list",
       requestLimits.shippedPartsPerOrder,
       "409, unless the request ships all remaining units",
     ],
@@ -107,8 +111,8 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["payments that Bazaar has refused for one hold", refusedPaymentsMax, 409],
     ["[parts](stock.md#parts-of-an-order) of all active holds", latestHoldRules.activeHoldLinesMax, 409],
     [
-      "[parts](stock.md#parts-of-an-order) of ended holds in memory",
-      `${formatNumber(latestHoldRules.endedHoldLinesMax)}, for ${formatDays(latestHoldRules.endedHoldTicks)}`,
+      "[parts](stock.md#parts-of-an-order) (lines and bundle components) of ended holds in memory",
+      `${formatNumber(latestHoldRules.endedHoldLinesMax)}; each hold stays for at most ${formatDays(latestHoldRules.endedHoldTicks)}`,
       "older holds are [only on disk](checkout.md#late-payments)",
     ],
   ],
@@ -156,8 +160,8 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["concurrent imports", "one", 409],
     ["rows in a table of parcels", parcelRowsMax, 422],
     [
-      "market file",
-      `${formatBytes(marketFileBytesMax)}; ${formatNumber(restockedItemsMax)} items with \`restock\``,
+      "the file that defines a new market (`--market`)",
+      `${formatBytes(marketFileBytesMax)}; ${formatNumber(restockedItemsMax)} items in all if the file sets \`restock\``,
       "`up` fails",
     ],
   ],
@@ -182,7 +186,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     [
       "age of an idempotency key",
       `${formatDays(marketAtLatestRules.rules.answerLifetimeTicks)} of the market's running time`,
-      "a repeated request is executed again; 422 if Bazaar issued the key",
+      "a repeated request is executed again; 422 if Bazaar issued the key, as it does for a request that comes without one",
     ],
     ["requests for lists of items that are queued at a catalog or replica", queuedQueriesMax, 503],
   ],
@@ -190,7 +194,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     [
       "[connections](operations.md#connections)",
       `${formatNumber(httpLimits.connections)}, or fewer under a low \`ulimit -n\``,
-      "503, or closed",
+      "an idle connection is closed to make room; if none can be, the new connection gets 503 or is closed",
     ],
     [
       "idle connection",
@@ -217,7 +221,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["readers of the change feed", changeFeedLimits.concurrent, 503],
     [
       "watching [live stock](../live-stock.md)",
-      `${formatNumber(liveLimits.streams)} items and products; ${liveLimits.connectionShare * 100} % of the connections`,
+      `${formatNumber(liveLimits.streams)} different items and products; watchers may use ${liveLimits.connectionShare * 100} % of the limit on connections`,
       503,
     ],
     ["memory for request bodies that have not fully arrived", formatBytes(httpLimits.partialBodyBytes), 429],

@@ -29,7 +29,7 @@ const meanings: Readonly<Record<Meaning, string>> = {
   ...{ done: success, item: success, items: success, traded: success },
   ...{ order: success, orders: success, server: success, time: success },
   hit: "success, answered from the cache",
-  none: "nothing was found",
+  none: "the server lacks what the request asks for",
   failed: "failure",
   error: "any other error",
   "item-not-found": "unknown item",
@@ -62,7 +62,7 @@ function rows(
     const isSent = replies.find(([meaning]) => meaning === reply[0]) === reply;
     return [
       i === 0 ? request : "",
-      `${meanings[reply[0]]}${isSent ? "" : " (an alternative that your tier may send)"}`,
+      `${meanings[reply[0]]}${isSent ? "" : " (another valid reply, if you write this server yourself)"}`,
       show(reply),
     ];
   });
@@ -125,7 +125,7 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
     `## ${system}`,
     ...roles.flatMap(tierBlocks),
     `### What our tiers add to ${system}`,
-    "Bazaar's tiers also serve the following routes. Without `--exact`, they prefer these routes to the equivalent published ones above.",
+    "Bazaar's tiers also serve the following routes. When they call each other without `--exact`, they use these routes in place of the equivalent published ones above.",
     table(ownRows),
   ];
 }

@@ -262,14 +262,14 @@ export interface components {
             readonly refundBreakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed or corrected.
+             * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly refundReversedAt?: string;
-            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
+            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
             readonly refundOwedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly refundCorrectedBy?: number;
-            /** @description True if the buyer got the money without the payment provider. */
+            /** @description True if refund `refundId` was paid without the payment provider. */
             readonly refundPaidElsewhere?: boolean;
             /** @description The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0. */
             readonly paidElsewhereMinor?: number;
@@ -277,7 +277,7 @@ export interface components {
             readonly refundedMinor?: number;
             /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field appears only once a refund has changed these amounts, and never on a cancelled order. */
             readonly returnableMinor?: readonly number[];
-            /** @description What the shop owes the buyer after reversing (withdrawing) refunds. For example, if you reverse the refund for a returned mug, you still owe its price. */
+            /** @description What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price. */
             readonly owedMinor?: number;
             /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. */
             readonly olderRefundSteps?: number;
@@ -320,13 +320,13 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than the amount that you refunded. When you correct a refund, you get one for each entry of `misallocated`. */
+            /** @description Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded: Bazaar can take a smaller refund as the replacement for a reversed one, and drop the rest of the debt. When you correct a refund, you get one for each entry of `misallocated`. */
             readonly warnings?: readonly string[];
             /** @description Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here. */
             readonly misallocated?: readonly {
                 /** @description The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`. */
                 readonly refundId: number;
-                /** @description The amount that can now be moved back to the parts that the refund was meant for. */
+                /** @description How much of this refund was charged to the wrong part of the order, such as shipping, and can be moved to the intended part after your correction. */
                 readonly amountMinor: number;
                 /** @description If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected. */
                 readonly exchangedFor?: number;
@@ -569,7 +569,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference. */
+            /** @description True if the hold became an order through a confirmation that had both a payment's `reference` and `ifExpired`, the field that says what to do if the payment comes late. The order has that reference. */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
@@ -714,7 +714,7 @@ export interface components {
             readonly overlapEndsAt?: string;
             /** @description Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed. */
             readonly dropped?: number;
-            /** @description True if more changes than `dropped` may be undelivered. */
+            /** @description True if counting stopped early, so `dropped` may be too low. */
             readonly countIncomplete?: boolean;
         };
         readonly Imported: {
@@ -788,11 +788,11 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside`. */
+            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside` (units that are not for sale). */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
-            /** @description The change of the units at a location that does not sell. */
+            /** @description The change in units kept off sale, at a location with `sells: false`. */
             readonly aside?: number;
         };
         readonly Key: {
@@ -1067,7 +1067,7 @@ export interface components {
             /** @description How many units an admitted buyer may order or hold, if that is limited. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description How the stock limits the number of admitted buyers. If the field is absent, the pacing is `total`.
+             * @description How the stock limits the number of admitted buyers: `scarcest` goes by the item that is closest to selling out, and `total` by the combined stock of all items. If the field is absent, the pacing is `total`.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a `POST` shows where the units were reserved, even if another parcel has since taken them. */
+            /** @description The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a request that changes the order shows where the units were reserved. That can be outdated, because staff may ship any units on hand, even those reserved for another order. */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1327,7 +1327,7 @@ export interface components {
             };
             /** @description True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field. */
             readonly unpaid?: boolean;
-            /** @description Replaces `unpaid` if the order is not recorded as fully paid, and the unpaid amount is unknown. */
+            /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. The flag `unpaid`, which marks a known debt, is then absent. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
@@ -1338,7 +1338,7 @@ export interface components {
             readonly tracked: number;
             /** @description The number of parcels that change nothing, because their order already has a parcel with that tracking text. */
             readonly unchanged: number;
-            /** @description The number of rows that were skipped because they have no tracking text, or a status such as `Void`. */
+            /** @description The number of rows that were skipped because their tracking text is missing, or because they have a status such as `Void`. */
             readonly skipped: number;
             /** @description Orders that have a parcel of this file, and still have units to ship. */
             readonly partial: readonly number[];
@@ -1404,7 +1404,7 @@ export interface components {
                 readonly at: string;
                 /** @description False if the purchase's payments or refunds have changed since this was recorded. */
                 readonly current: boolean;
-                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. */
+                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. It is the total as of the time in `at`. */
                 readonly failedMinor: number;
             };
             /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
@@ -1421,7 +1421,7 @@ export interface components {
                 readonly at: string;
                 /** @description False if the purchase's payments or refunds have changed since this was recorded. */
                 readonly current: boolean;
-                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. */
+                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. It is the total as of the time in `at`. */
                 readonly failedMinor: number;
                 /**
                  * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
@@ -1456,7 +1456,7 @@ export interface components {
             /** @description The right amount, or 0 to withdraw the refund. */
             readonly refundMinor?: number;
             /**
-             * @description The part of the order that is refunded. `order` spreads the refund proportionally over all parts.
+             * @description The part of the order that the replacement refund is for. `order` spreads the refund proportionally over all parts.
              * @enum {string}
              */
             readonly of?: "goods" | "shipping" | "fee" | "order";
@@ -1535,7 +1535,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that unit has already left in another order's parcel, Bazaar takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. A parcel may take any units on hand, so that unit may already have left with another order. Bazaar then takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
             /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`. */
             readonly parts?: readonly {
@@ -1702,7 +1702,7 @@ export interface components {
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
             readonly coversBundles?: boolean;
-            /** @description If this is set, a sale that you create without `unitsPerBuyer` lets each buyer take as many units as the highest purchase limit of its items. If the items have no limits, each buyer may take this number of units. */
+            /** @description How many units each buyer may take in a sale that you create without `unitsPerBuyer`, if its items have no purchase limits. If they have limits, the sale uses the highest of those instead. Neither default applies unless this field is set. */
             readonly saleUnitsPerBuyer?: number;
         };
         /**
@@ -1713,7 +1713,7 @@ export interface components {
         readonly ItemDefaultsChange: {
             readonly requiresShipping?: boolean;
             readonly coversBundles?: boolean;
-            /** @description The `unitsPerBuyer` of a new sale whose items have no limits. `null` removes this default. */
+            /** @description The `unitsPerBuyer` of a new sale whose items have no purchase limits (`maxPerOrder` or `maxPerCustomer`). `null` removes this default. */
             readonly saleUnitsPerBuyer?: number | null;
         };
         readonly LocationStock: {
@@ -1794,14 +1794,14 @@ export interface components {
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed or corrected.
+             * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
+            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
             readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
-            /** @description True if the buyer got the money without the payment provider. */
+            /** @description True if refund `refundId` was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
         };
         readonly Fulfillment: {
@@ -1832,7 +1832,7 @@ export interface components {
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
-            /** @description The location to which the units were returned, or at which they were written off as missing. Absent if the request named no location. */
+            /** @description The location to which the units were returned. If the return instead wrote off units that could not be found (`missingAt`), the location that lacked them. Absent if the request named no location. */
             readonly location?: string;
             /** @description What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units. */
             readonly refundMinor?: number;
@@ -1843,14 +1843,14 @@ export interface components {
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund was reversed or corrected.
+             * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description If the refund was reversed (withdrawn): how much of it the shop still owes the buyer. */
+            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
             readonly owedMinor?: number;
             /** @description The `refundId` of the refund that has replaced this one. */
             readonly correctedBy?: number;
-            /** @description True if the buyer got the money without the payment provider. */
+            /** @description True if refund `refundId` was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
             /** @description How much this return refunded too much, because earlier refunds had already paid back part of the units' price. If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;

@@ -388,7 +388,7 @@ export class BazaarClient {
   }
 
   /**
-   * Withdraw a recorded refund. The shop may then still owe the buyer money (docs/reference/reversals.md), so prefer `correctRefund`.
+   * Withdraw a recorded refund. This undoes no return, so the shop may then owe the buyer for returned goods (docs/reference/reversals.md). Prefer `correctRefund`, which also records the right amount.
    * See `POST /orders/{number}/refunds/reverse`.
    */
   async reverseRefund(

@@ -99,7 +99,7 @@ const replicaFamilies = {
   },
   bazaar_replica_in_doubt: {
     type: "gauge",
-    help: "1 if the replica found the end of its log damaged when it started, and has not caught up yet. Until it has, its vote for a leader counts only if all replicas agree.",
+    help: "1 if the replica found the end of its log damaged when it started, and has not caught up yet. Until it has, its vote for a leader counts only if all replicas vote for the same candidate.",
   },
   bazaar_log_last_index: {
     type: "gauge",
@@ -116,7 +116,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "On the leader: how full the allowance for unarchived log entries in etcd or PostgreSQL is. Above 1, Bazaar deletes entries that the archive cannot restore yet.",
+    help: "On the leader: the log that is waiting to be archived, as a fraction of the most that Bazaar keeps for that purpose in etcd or PostgreSQL. Above 1, Bazaar deletes entries that the archive cannot restore yet.",
   },
   bazaar_archive_failing: {
     type: "gauge",

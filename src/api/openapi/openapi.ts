@@ -223,11 +223,11 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside`.",
+          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside` (units that are not for sale).",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),
-        aside: describe("The change of the units at a location that does not sell.", integer),
+        aside: describe("The change in units kept off sale, at a location with `sells: false`.", integer),
       },
     ),
   ),

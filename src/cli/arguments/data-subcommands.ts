@@ -84,7 +84,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "the id of a test copy in the archive, whose shipments, refunds, erasures and revocations the restore must ignore. With --until, you can also undo later changes of orders, as with `restore --undo`: for example, `--undo cancellations` reopens the orders cancelled since then; may be repeated",
+        "the id of a test copy of the market that wrote to the same archive. The restore then ignores that copy's shipments, refunds, erasures and revocations, which it could otherwise take for real ones. With --until, you can also undo later changes of orders, as with `restore --undo`: for example, `--undo cancellations` reopens the orders cancelled since then; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",
@@ -148,7 +148,7 @@ export const dataSubcommands = {
       "quiet-for": integer(
         "SECONDS",
         [0, integerMax],
-        "for `remove`: refuse if a market wrote to the timeline in the last SECONDS. With less than the default, you risk removing a timeline that is in use",
+        "for `remove`: refuse if a market wrote to the timeline (the archived history that you are removing) in the last SECONDS. With less than the default, you risk removing a timeline that is in use",
         4 * archiveWriteIntervalSecondsMax,
       ),
       data,

@@ -16,7 +16,7 @@ export const labSubcommands = {
         [...dialectNames, "all"],
         "play this system, or all four, with the unsafe published protocol",
       ),
-      log: choice(["embedded", "course"], "course: the same as --protocol all (default: embedded)"),
+      log: choice(["embedded", "course"], "`course` plays all four published protocols (default: embedded)"),
     },
     notes: [
       "`demo` starts temporary markets of its own. If a scenario was already shown for another system, `demo` prints only one line for it, unless it fails.",
@@ -44,14 +44,14 @@ export const labSubcommands = {
       p: number("P", [0, 1], "probability of an order in the modes session and mixed (default 0.8)"),
       iterations: integer("N", [1, 1e9], "number of rounds of each client (default 100)"),
       seconds: number("S", [0.1, 1e6], "run for this long instead of --iterations"),
-      rate: number("R", [0.01, 1e6], "rounds per second of all clients together"),
+      rate: number("R", [0.01, 1e6], "rounds (repetitions of --mode) per second of all clients together"),
       seed: integer("N", [0, integerMax], "seed of the random choices; the same seed repeats them", 1),
       sides: choice(["buy", "sell", "mix"], "types of order (default mix)"),
       quantity: text("A..B", "range of units in an order (default 1..10; pygmy: 1)"),
       items: text("uniform|zipf|NAME,…", "how items are chosen, or their names", "uniform"),
       mode: choice(
         ["session", "mixed", "search", "lookup", "order", "query"],
-        "what a client does in each round",
+        "what a client does in each round. The default looks up an item and may order it; the note below explains each mode",
         "session",
       ),
       order: integer("N", [0, integerMax], "with --mode query, query this order number and place no orders"),
@@ -75,12 +75,12 @@ export const labSubcommands = {
     notes: [
       "The mode `session` looks up an item, and may order it if it is in stock. `mixed` chooses between an order and a read. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
       "If the market in --data was started with --protocol, `shop` uses that published system's API by default, provided that the API supports your other flags. See docs/published-systems.md.",
-      "--record leaves out bundles. If the market restocks items automatically, a recording with --alone needs the restocking rule. `shop` takes that rule from --data, from `--dialect toystore`, or from `restock` in your --dialect file; --url is not enough.",
+      "--record leaves out bundles. With --alone, you declare that nobody else places orders, so that `verify` can check whether the recorded stock adds up. If the market restocks items automatically, that check needs the restocking rule. `shop` takes that rule from --data, from `--dialect toystore`, or from `restock` in your --dialect file; --url is not enough.",
       "If the market's access is `shop` or `private`, this command authenticates with the token that the market keeps on this machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({
-    summary: "play a sale on a copy of the market; exit code 3 if a unit or a payment is not accounted for",
+    summary: "simulate a sale on a market's copy; exit code 3 if a unit or a payment is not accounted for",
     flags: {
       market: text("NAME|FILE", "play on a new market, as for `up`, instead of a copy of --data"),
       sale: text("NAME", "sell the items of this sale (default: the market's only sale)"),
@@ -165,7 +165,7 @@ export const labSubcommands = {
       ),
       log: choice(
         ["embedded", "engine", "course"],
-        "`engine` simulates a log in a store such as etcd; `course` simulates the --protocol, by default asterix (default: embedded)",
+        "`engine` simulates a log in a store such as etcd; `course` replaces Bazaar's log with the replication of the published system that --protocol names, by default asterix (default: embedded)",
       ),
       json,
     },

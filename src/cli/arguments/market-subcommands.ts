@@ -120,8 +120,8 @@ export const marketSubcommands = {
       office: toggle(
         "print the address of the back office, where staff work. If the market has never had a key, also create and print an admin key. No key is created with `--print json`, or with a --log-level of warn or error",
       ),
-      control: toggle("let the console place orders and change items"),
-      lab: toggle("let the console inject faults, such as killing a process, and run simulated shoppers"),
+      control: toggle("let the web console place orders and change items"),
+      lab: toggle("let the web console inject faults, such as killing a process, and run simulated shoppers"),
       print: choice(
         ["text", "json"],
         "json: print the logs of all processes, one object on each line, and open no console",
@@ -145,7 +145,7 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market or no usable database, restore the market from --archive. Without --join, orders that were not yet archived can be lost. No empty market is created unless you give --create-on. See docs/reference/restore.md#automatic-restores",
+        "if the data directory has no market or no usable database, restore the market from --archive. Orders that were not yet archived can be lost, unless the market keeps its log in etcd or PostgreSQL (--join). No empty market is created unless you give --create-on. See docs/reference/restore.md#automatic-restores",
       ),
       "ignore-archived": texts(
         "ID",

@@ -7,7 +7,7 @@ export const tier = subcommand({
   summary: "run one server of a published system alone, until Ctrl-C; for teaching, UNSAFE",
   operands: ["SYSTEM", "ROLE", "[N]"],
   flags: {
-    exact: toggle("use the published replies and order numbers; asterix then uses the PyRO protocol"),
+    exact: toggle("reply and number orders as the authors' original system does; asterix then uses PyRO"),
     addresses: text("FILE", "where the tiers listen (default: on 127.0.0.1, at the published ports)"),
     data: text("DIR", "data directory, which the tiers of one machine may share (default: data-SYSTEM)"),
     market: text(
@@ -22,6 +22,6 @@ export const tier = subcommand({
   },
   notes: [
     `SYSTEM is one of ${dialectNames.join(", ")}. ROLE is catalog, order or frontend; start them in that order. N is the server's number, by default 1: \`tier flask order 2\` runs the second order server.`,
-    'An address file looks like `{"order-2": "10.0.0.5:20002", "catalog-1": {"mine": true}}`. `up --addresses` leaves out the tiers marked "mine". For asterix, "redis" is the address of a Redis for the cache.',
+    'An address file looks like `{"order-2": "10.0.0.5:20002", "catalog-1": {"mine": true}}`. Mark a tier "mine" if you run it yourself, so that `up --addresses` does not start it. For asterix, "redis" is the address of a Redis for the cache.',
   ],
 });

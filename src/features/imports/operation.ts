@@ -25,7 +25,7 @@ export const importSettings = {
     flag: "import-surplus",
     ...choice(
       ["warn", "ask"],
-      "what an import does if a stock count would leave more units in stock than the file says (default: warn)",
+      "what an import does if a stock count would leave more units in stock than the file says, for example because the item also has units at a location that the file omits (default: warn)",
     ),
   },
 } satisfies Settings;

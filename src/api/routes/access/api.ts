@@ -156,7 +156,7 @@ export const api = featureApi({
         "Add a key. Only this reply contains its secret, which your server sends as `Authorization: Bearer SECRET`, or uses to sign buyers' tokens.",
       ...adminRouteOptions,
       body: newKeySchema,
-      reply: data(reply({ ...keyFields, secret: string })),
+      reply: data(reply({ ...keyFields, secret: describe("The API key to send with requests.", string) })),
       changes: { commands: ["add-key"], counter: accessChangeCounter },
       handle(call) {
         const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));

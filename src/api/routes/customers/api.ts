@@ -116,7 +116,7 @@ export const api = featureApi({
     "customer-erased": {
       orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
       changes: describe(
-        "The positions of the feed's earlier changes that showed the customer's holds. Those changes no longer name the customer.",
+        "The positions of the feed's earlier changes that showed holds of the customer who was erased. The erasure has removed the customer from those changes.",
         array(integer),
       ),
     },

@@ -316,7 +316,7 @@ export const api = featureApi({
     "hold-cannot-grow": {
       status: 409,
       meaning:
-        "The shop has made this hold last longer than the caller may reserve units, so the caller cannot add units to it. Put them into a new hold. `secondsLeft` is the longest time for which the caller may reserve units.",
+        "The caller may reserve units for at most `secondsLeft` seconds. The shop has made this hold last longer than that, so the caller cannot add units to it. Put them into a new hold.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>

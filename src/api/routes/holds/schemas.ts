@@ -215,7 +215,7 @@ export const holdReply = namedSchema(
         boolean,
       ),
       settled: describe(
-        "True if the hold was confirmed with `ifExpired` and a payment's `reference`. Its order has that reference.",
+        "True if the hold became an order through a confirmation that had both a payment's `reference` and `ifExpired`, the field that says what to do if the payment comes late. The order has that reference.",
         boolean,
       ),
       refundDue: describe(

@@ -120,11 +120,11 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "A stock count that names no location applies to the location `default`. If true, such a count is refused when the counted units may belong to another location.",
+    "A stock count that names no location applies to the location `default`. If true, such a count is refused if it gives units to an item that is stocked only at other locations. It is also refused if it would change the stock at `default` of an item that has units elsewhere, unless the file is a shop platform's inventory export or has a column for locations.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A count can leave an item with more units than the file says, for example if the file names no location and the item is stocked at several. If true, such a count is refused. A market that runs with `--import-surplus ask` always refuses it.",
+    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. If true, such a count is refused. A market that runs with `--import-surplus ask` always refuses it.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),

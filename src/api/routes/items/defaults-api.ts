@@ -12,7 +12,7 @@ import { annotate, describe, object, optional } from "../../http/schemas/reader.
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnitsPerBuyerField = describe(
-  "If this is set, a sale that you create without `unitsPerBuyer` lets each buyer take as many units as the highest purchase limit of its items. If the items have no limits, each buyer may take this number of units.",
+  "How many units each buyer may take in a sale that you create without `unitsPerBuyer`, if its items have no purchase limits. If they have limits, the sale uses the highest of those instead. Neither default applies unless this field is set.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(
@@ -31,7 +31,7 @@ const defaultsChangeBody = namedSchema(
     coversBundles: optional(flag),
     saleUnitsPerBuyer: optional(
       describe(
-        "The `unitsPerBuyer` of a new sale whose items have no limits. `null` removes this default.",
+        "The `unitsPerBuyer` of a new sale whose items have no purchase limits (`maxPerOrder` or `maxPerCustomer`). `null` removes this default.",
         nullable(saleUnitsPerBuyerField),
       ),
     ),

@@ -51,7 +51,7 @@ export const api = featureApi<LiveStreams>({
       type: "gauge",
       help: "Number of different items and products whose live stock is being watched.",
     },
-    bazaar_live_reads_total: { type: "counter", help: "Reads of watched items and products." },
+    bazaar_live_reads_total: { type: "counter", help: "Reads from replicas to update live stock." },
     bazaar_live_events_total: { type: "counter", help: "Events of live stock that were written to pages." },
     bazaar_live_slow_pages_total: {
       type: "counter",

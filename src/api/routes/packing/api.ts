@@ -62,7 +62,7 @@ const unpaidFields = {
     boolean,
   ),
   unpaidUnknown: describe(
-    "Replaces `unpaid` if the order is not recorded as fully paid, and the unpaid amount is unknown.",
+    "True if the order is not recorded as fully paid, and the unpaid amount is unknown. The flag `unpaid`, which marks a known debt, is then absent.",
     boolean,
   ),
 };
@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a `POST` shows where the units were reserved, even if another parcel has since taken them.",
+        "The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a request that changes the order shows where the units were reserved. That can be outdated, because staff may ship any units on hand, even those reserved for another order.",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),
@@ -99,7 +99,7 @@ const importReply = namedSchema(
         integer,
       ),
       skipped: describe(
-        "The number of rows that were skipped because they have no tracking text, or a status such as `Void`.",
+        "The number of rows that were skipped because their tracking text is missing, or because they have a status such as `Void`.",
         integer,
       ),
       partial: describe(

@@ -42,7 +42,7 @@ const outcomeFacts = {
     "False if the purchase's payments or refunds have changed since this was recorded.",
     boolean,
   ),
-  failedMinor: describe(failedMinorMeaning, integer),
+  failedMinor: describe(`${failedMinorMeaning} It is the total as of the time in \`at\`.`, integer),
 };
 
 export const paidField = describe(

@@ -177,7 +177,7 @@ export const saleReply = namedSchema(
         integer,
       ),
       pacing: describe(
-        "How the stock limits the number of admitted buyers. If the field is absent, the pacing is `total`.",
+        "How the stock limits the number of admitted buyers: `scarcest` goes by the item that is closest to selling out, and `total` by the combined stock of all items. If the field is absent, the pacing is `total`.",
         stringEnum(...admissionPacingModes),
       ),
       issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),

@@ -102,7 +102,7 @@ const removalFields = {
     "Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed.",
     integer,
   ),
-  countIncomplete: describe("True if more changes than `dropped` may be undelivered.", boolean),
+  countIncomplete: describe("True if counting stopped early, so `dropped` may be too low.", boolean),
 };
 export const webhookReply = namedSchema(
   "Webhook",

@@ -115,7 +115,7 @@ const returnedUnitsFields = {
 
 const returnDestinationFields = {
   location: describe(
-    "The location to which the units were returned, or at which they were written off as missing. Absent if the request named no location.",
+    "The location to which the units were returned. If the return instead wrote off units that could not be found (`missingAt`), the location that lacked them. Absent if the request named no location.",
     string,
   ),
   refundMinor: describe(
@@ -148,13 +148,13 @@ const refundCommonFields = {
     integer,
   ),
   breakdown: refundBreakdownSchema,
-  reversedAt: describe("When the refund was reversed or corrected.", timestamp),
+  reversedAt: describe("When the refund that `refundId` names was reversed or corrected.", timestamp),
   owedMinor: describe(
-    "If the refund was reversed (withdrawn): how much of it the shop still owes the buyer.",
+    "If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled.",
     integer,
   ),
   correctedBy: describe("The `refundId` of the refund that has replaced this one.", integer),
-  paidElsewhere: describe("True if the buyer got the money without the payment provider.", boolean),
+  paidElsewhere: describe("True if refund `refundId` was paid without the payment provider.", boolean),
 };
 
 const refundInFeedFields = {
@@ -271,7 +271,7 @@ export const orderOptionalFields = {
     array(integer),
   ),
   owedMinor: describe(
-    "What the shop owes the buyer after reversing (withdrawing) refunds. For example, if you reverse the refund for a returned mug, you still owe its price.",
+    "What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price.",
     integer,
   ),
   olderRefundSteps: describe(
@@ -374,7 +374,7 @@ export const placedOrderReply = namedSchema(
       ...purchaseOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe(
-        "When the order was cancelled. This field and `returns` appear only if you confirm an already confirmed hold with `ifExpired`.",
+        "When the order was cancelled. This field and `returns` appear only if you confirm a hold again, and send `ifExpired` in that later request. The reply then shows the existing order, which may have changed meanwhile.",
         timestamp,
       ),
       returns: array(orderReturnSchema),
@@ -397,7 +397,7 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than the amount that you refunded. When you correct a refund, you get one for each entry of `misallocated`.",
+      "Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded: Bazaar can take a smaller refund as the replacement for a reversed one, and drop the rest of the debt. When you correct a refund, you get one for each entry of `misallocated`.",
       array(string),
     ),
     misallocated: describe(
@@ -410,7 +410,7 @@ export const orderReply = namedSchema(
               integer,
             ),
             amountMinor: describe(
-              "The amount that can now be moved back to the parts that the refund was meant for.",
+              "How much of this refund was charged to the wrong part of the order, such as shipping, and can be moved to the intended part after your correction.",
               integer,
             ),
           },

@@ -79,7 +79,7 @@ const correctionBody = convert(
     refundMinor: optional(describe("The right amount, or 0 to withdraw the refund.", integerIn(0))),
     of: optional(
       describe(
-        "The part of the order that is refunded. `order` spreads the refund proportionally over all parts.",
+        "The part of the order that the replacement refund is for. `order` spreads the refund proportionally over all parts.",
         oneOfWords(...refundableParts, "order"),
       ),
     ),

@@ -47,7 +47,7 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that unit has already left in another order's parcel, Bazaar takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. A parcel may take any units on hand, so that unit may already have left with another order. Bazaar then takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
