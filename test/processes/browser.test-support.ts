@@ -1,6 +1,7 @@
 /** Launches Chromium for browser tests, and collects the errors that occur in a page. */
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
 import { findProgram } from "../../scripts/debian-tools.ts";
 import { buildPages } from "../../scripts/pages.ts";
@@ -71,11 +72,11 @@ export function collectPageErrors(
 
 /**
  * Asserts that axe-core finds no accessibility violation. It is injected with `evaluate`, because the page's CSP blocks
- * scripts.
+ * scripts. The minified build loads in half the time.
  */
 export async function assertAccessible(page: Page, screen: string): Promise<void> {
-  const { default: axe } = await import("axe-core");
-  if (!(await page.evaluate("'axe' in globalThis"))) await page.evaluate(axe.source);
+  if (!(await page.evaluate("'axe' in globalThis")))
+    await page.evaluate(readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8"));
   const found = await page.evaluate(async () => {
     const { axe: runner } = globalThis as unknown as {
       axe: {

@@ -10,6 +10,7 @@ import {
   skipWithoutChromium,
 } from "./browser.test-support.ts";
 import { registerCleanup, startMarket } from "./market.test-support.ts";
+import { reopenOffice } from "./reopen-office.test-support.ts";
 
 const vat = (rate: number, amountMinor: number, line?: number) => ({
   ...{ kind: "tax", label: `VAT ${rate}%`, included: true, amountMinor },
@@ -38,9 +39,8 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   const dialog = page.getByRole("dialog");
   const field = (label: string) => dialog.getByLabel(label, { exact: true });
   const press = (name: string) => dialog.getByRole("button", { name, exact: true }).click();
-  const open = async (place: string, name: string): Promise<void> => {
-    await page.goto(`${market.url}/office#${place}`);
-    await page.reload();
+  const open = async (place: string, name: string, key: string = secret): Promise<void> => {
+    await reopenOffice(page, place, key);
     await page.getByRole("button", { name, exact: true }).first().click();
   };
   const signIn = async (key: string): Promise<void> => {
@@ -664,7 +664,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       page.on("response", (reply) => void (reply.status() === 403 && wrong.push(reply.url())));
       await signIn(clerk.secret);
       await page.getByText("Your key finds orders by their customer or reference").waitFor();
-      await open(`/orders/${number}`, "Exchange");
+      await open(`/orders/${number}`, "Exchange", clerk.secret);
       await field("Card").fill("1");
       await pick("New items", "Poster");
       await field("Tax on Poster").selectOption("VAT 19%, included");

@@ -16,6 +16,7 @@ import {
   skipWithoutChromium,
 } from "./browser.test-support.ts";
 import { registerCleanup, startMarket } from "./market.test-support.ts";
+import { reopenOffice } from "./reopen-office.test-support.ts";
 
 const htmlInjectionText = "<img src=x onerror=alert(1)>";
 const shopifyExportCsv = `Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
@@ -684,8 +685,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
         "/keys",
       ];
       for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(htmlInjectionText)}`]) {
-        await page.goto(`${market.url}/office#${place}`);
-        await page.reload();
+        await reopenOffice(page, place, reader);
         await main.getByRole("heading", { level: 1 }).waitFor();
         await looksRight(place);
         const buttons = await main.getByRole("button").allTextContents();

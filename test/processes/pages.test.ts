@@ -217,6 +217,10 @@ async function makeFailingChange(url: string): Promise<string> {
 
 test("the API's reference lists every operation, and each of its examples succeeds", { skip }, async (t) => {
   const { page, wrong } = await openApiReference(t, market().url);
+  // With containment, a change in one form does not make the browser repaint the whole long page.
+  await page.evaluate(
+    "for (const one of document.querySelectorAll('.request')) one.style.contain = 'content'",
+  );
   // The example's webhook URL is an external one. Replace it, so that the test sends nothing to another machine.
   await operationForm(page, "POST /webhooks")
     .getByLabel("Body")
