@@ -210,4 +210,5 @@ export const slowestFiles: readonly string[] = [
   "test/processes/torture.test.ts",
   "test/operators/histories.test.ts",
   "test/processes/refusals.test.ts",
+  "test/operators/served-histories.test.ts",
 ];

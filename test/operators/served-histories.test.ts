@@ -2,9 +2,10 @@
 // Needs its own process, because it reuses store threads regardless of BAZAAR_TEST_DEPTH.
 
 import assert from "node:assert/strict";
-import { globSync, mkdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import Database from "better-sqlite3";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
@@ -83,9 +84,11 @@ const inspect = (path: string) =>
     };
   });
 
-/** The market and its snapshot have a key, a webhook, and the orders 0 and 1. Order 1 is Ann's. */
-async function setUp(t: TestContext) {
-  const world = new OperatorWorld(temporaryDirectory(t));
+const fixtureDirectory = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+process.once("exit", () => rmSync(fixtureDirectory, { recursive: true, force: true }));
+
+async function buildFixture() {
+  const world = new OperatorWorld(join(fixtureDirectory, "world"));
   const market = world.addEmptyDirectory();
   await world.run(market, ["sold", "archive"]);
   await commit(market, buy(50, "ann"));
@@ -94,6 +97,16 @@ async function setUp(t: TestContext) {
     unrevokedKeys(office)[0]?.id,
     rowsOf(office.state.market, webhooksTable).all()[0]?.id,
   ]);
+  return { key, webhook, resetWorld: world.save(join(fixtureDirectory, "saved")) };
+}
+
+const fixture = await buildFixture();
+
+/** The market and its snapshot have a key, a webhook, and the orders 0 and 1. Order 1 is Ann's. */
+function setUp() {
+  const { key, webhook, resetWorld } = fixture;
+  const world = resetWorld();
+  const market = present(world.directories[0], "the market");
   const choose = async (data: string, summary: string, flags?: Parameters<typeof runRecover>[2]) => {
     const { choices, choose, said, text } = await runRecover(data, world.archive, flags);
     const choice = choices.find((each) => summarize(each) === summary);
@@ -106,8 +119,8 @@ async function setUp(t: TestContext) {
   return { world, market, snapshot: world.copy(market), choose, revoke, move, webhook };
 }
 
-test("a snapshot that gives up real sales skips their numbers, and repeats revocations and erasures", async (t) => {
-  const { world, market, snapshot, choose, revoke, move } = await setUp(t);
+test("a snapshot that gives up real sales skips their numbers, and repeats revocations and erasures", async () => {
+  const { world, market, snapshot, choose, revoke, move } = setUp();
   await commit(market, revoke, move, erase(1), refund(0), buy(51, "bob"));
   await world.run(market, ["archive"]);
   const { path, state, text, said } = await choose(snapshot.path, "restore-log served +2 -1");
@@ -131,8 +144,8 @@ test("a snapshot that gives up real sales skips their numbers, and repeats revoc
 for (const action of ["restore-log", "restore-archive"])
   longTest(
     `after a fork, ${action} applies the other side's changes only to what both sides have`,
-    async (t) => {
-      const { world, market, snapshot, choose, revoke, move } = await setUp(t);
+    async () => {
+      const { world, market, snapshot, choose, revoke, move } = setUp();
       const [kept, served] = action === "restore-log" ? [snapshot, market] : [market, snapshot];
       await commit(served, refund(0), buy(52, "ann"), refund(2), erase(1, 2), revoke, buy(53, "cy"));
       const addWebhook = request("add-webhook", { url: "https://new.example/" });
@@ -155,23 +168,23 @@ for (const action of ["restore-log", "restore-archive"])
     },
   );
 
-longTest("a revocation alone lets the log count as a history that served customers", async (t) => {
-  const { world, market, snapshot, choose, revoke } = await setUp(t);
+longTest("a revocation alone lets the log count as a history that served customers", async () => {
+  const { world, market, snapshot, choose, revoke } = setUp();
   await commit(market, buy(51, "bob"));
   await world.run(market, ["archive"]);
   await commit(snapshot, revoke);
   assert.equal((await choose(snapshot.path, "restore-archive served +3 -0")).state.keys, 0);
 });
 
-longTest("the numbers that a served history may have used beyond damage are skipped", async (t) => {
-  const { world, market, snapshot, choose } = await setUp(t);
+longTest("the numbers that a served history may have used beyond damage are skipped", async () => {
+  const { world, market, snapshot, choose } = setUp();
   await world.run(market, ["sold", "archive"]);
   truncateSync(present(globSync(`${world.archive}/*/log/*/*/*`).sort().at(-1), "a segment"), 20);
   assert.equal((await choose(snapshot.path, "restore-log served +2 -0")).state.next, 1_002);
 });
 
-longTest("a restored market that has archived nothing can be given up as one that served", async (t) => {
-  const { world, market, choose, revoke } = await setUp(t);
+longTest("a restored market that has archived nothing can be given up as one that served", async () => {
+  const { world, market, choose, revoke } = setUp();
   const restored = await world.restore(present(world.folders[0], "the folder"));
   await commit(restored, revoke, erase(1), buy(52, "cy"), buy(53, "cy"));
   await commit(market, buy(51, "bob"));
@@ -180,8 +193,8 @@ longTest("a restored market that has archived nothing can be given up as one tha
   assert.partialDeepStrictEqual(state, { customers: ",,bob", keys: 0, next: 4 });
 });
 
-longTest("a served history that has grown since the count is not given up", async (t) => {
-  const { world, market, snapshot } = await setUp(t);
+longTest("a served history that has grown since the count is not given up", async () => {
+  const { world, market, snapshot } = setUp();
   await world.run(market, ["sold", "archive"]);
   const { choices, choose } = await runRecover(snapshot.path, world.archive);
   await world.run(market, ["sold", "archive"]);
@@ -198,8 +211,8 @@ longTest("a served history that has grown since the count is not given up", asyn
 
 longTest(
   "--until drops what it previews, also from the log, and that is not counted as lost again",
-  async (t) => {
-    const { world, market, choose } = await setUp(t);
+  async () => {
+    const { world, market, choose } = setUp();
     const untilMs = await nextDistinctTimeMs();
     await commit(market, erase(1), refund(0), refund(1), buy(51, "bob"));
     await world.run(market, ["archive", "compact"]);
@@ -232,8 +245,8 @@ longTest(
 
 longTest(
   "with two of three logs lost, the survivor is restored, and its own archive is no test copy",
-  async (t) => {
-    const { world, market, choose } = await setUp(t);
+  async () => {
+    const { world, market, choose } = setUp();
     const three = { ...market, path: world.addEmptyDirectory().path };
     await runRestore(world.archive, three.path, undefined, "3");
     await world.run(three, ["sold", "archive"]);
@@ -256,8 +269,8 @@ longTest(
 for (const steps of [["idle"], ["compact"]] as const)
   longTest(
     `\`recover\` finds a changed order that a start does not read, and rebuilds it (${steps})`,
-    async (t) => {
-      const { world, market, choose } = await setUp(t);
+    async () => {
+      const { world, market, choose } = setUp();
       await world.run(market, steps);
       new Database(storeFile(join(market.path, "order-1")))
         .exec("UPDATE orders SET customer = 'anm' WHERE number = 1")
@@ -273,16 +286,16 @@ for (const steps of [["idle"], ["compact"]] as const)
     },
   );
 
-longTest("`recover` names the damage that kept it from hashing the rows", async (t) => {
-  const { world, market } = await setUp(t);
+longTest("`recover` names the damage that kept it from hashing the rows", async () => {
+  const { world, market } = setUp();
   new Database(storeFile(join(market.path, "order-1"))).exec("UPDATE orders SET lines = 'x'").close();
   const { text } = await runRecover(market.path, world.archive);
   assert.match(text, /orders.sqlite is damaged/);
   assert.doesNotMatch(text, /hash|is damaged.*is damaged/);
 });
 
-longTest("after a lost disk, the archived market is found without its market file", async (t) => {
-  const { world } = await setUp(t);
+longTest("after a lost disk, the archived market is found without its market file", async () => {
+  const { world } = setUp();
   const [data, { name }] = [world.addEmptyDirectory().path, seatsMarket];
   for (const words of [[], ["--market", name]]) {
     const { stdout, stderr } = await bazaar("recover", "--data", data, "--archive", world.archive, ...words);
@@ -297,8 +310,8 @@ longTest("after a lost disk, the archived market is found without its market fil
 
 longTest(
   "a refund that --until has carried over is undone by going back again, as the restore advises",
-  async (t) => {
-    const { world, market, choose } = await setUp(t);
+  async () => {
+    const { world, market, choose } = setUp();
     const untilMs = await nextDistinctTimeMs();
     await commit(market, refund(0));
     await world.run(market, ["archive"]);
@@ -341,8 +354,8 @@ async function goBack(
   return said.join("\n");
 }
 
-test("a refund in a third timeline is announced and listed, also after that timeline was given up", async (t) => {
-  const { world, market, snapshot, choose } = await setUp(t);
+test("a refund in a third timeline is announced and listed, also after that timeline was given up", async () => {
+  const { world, market, snapshot, choose } = setUp();
   await commit(market, refund(0));
   await world.run(market, ["archive"]);
   await choose(snapshot.path, "continue +2 -0");
@@ -365,8 +378,8 @@ test("a refund in a third timeline is announced and listed, also after that time
 
 longTest(
   "a second undo removes a webhook once, and keeps the access of the history that served last",
-  async (t) => {
-    const { world, market, webhook } = await setUp(t);
+  async () => {
+    const { world, market, webhook } = setUp();
     const setLimit = (unitsPerBuyer: number): Command =>
       request("set-access", { changes: { unitsPerBuyer } });
     await commit(market, setLimit(5));
@@ -471,8 +484,8 @@ for (const second of ["intact", "forked", "pruned", "unreadable"] as const)
     },
   );
 
-longTest("an undo from an old snapshot keeps the source's later limits and rotations", async (t) => {
-  const { world, market, snapshot, webhook, revoke, move } = await setUp(t);
+longTest("an undo from an old snapshot keeps the source's later limits and rotations", async () => {
+  const { world, market, snapshot, webhook, revoke, move } = setUp();
   await commit(market, revoke);
   const untilMs = await nextDistinctTimeMs();
   const rotate = request("rotate-webhook", { webhook, overlapSeconds: 0 });

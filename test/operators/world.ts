@@ -118,7 +118,7 @@ export class OperatorWorld {
     this.sellsAfterChoices = sellsAfterChoices;
     this.#root = root;
     this.archive = join(root, "archive");
-    mkdirSync(this.archive);
+    mkdirSync(this.archive, { recursive: true });
   }
 
   #addDirectory(
@@ -133,6 +133,32 @@ export class OperatorWorld {
     this.directories[known < 0 ? this.directories.length : known] = directory;
     this.trace.push(`${relative(this.#root, path)} is ${what}`);
     return directory;
+  }
+
+  /**
+   * Saves this world's files in `saved`. The returned function puts them back, and returns a new world in the saved state.
+   * These worlds share one path, because a market's notes name its archive. So only the newest one can be used.
+   */
+  save(saved: string): () => OperatorWorld {
+    const { directories, backups, trace } = this;
+    const { events, receipts } = this.#ledger;
+    const folders = this.folders.map(({ objects: _, ...folder }) => folder);
+    // A single clone preserves the references between these parts.
+    const state = structuredClone({ directories, backups, trace, folders, events, receipts });
+    cpSync(this.#root, saved, { recursive: true });
+    return () => {
+      rmSync(this.#root, { recursive: true });
+      const world = new OperatorWorld(this.#root, this.sellsAfterChoices);
+      cpSync(saved, this.#root, { recursive: true });
+      const { events, receipts, folders, ...lists } = structuredClone(state);
+      Object.assign(world.#ledger, { events, receipts });
+      for (const folder of folders) world.folders.push({ ...folder, objects: world.#objectsOf(folder.path) });
+      return Object.assign(world, lists);
+    };
+  }
+
+  #objectsOf(folderPath: string): MarketObjects {
+    return objectsInFolder(openArchive(this.archive, {}), `${basename(folderPath)}/`);
   }
 
   discardLastDirectory(): void {
@@ -387,7 +413,7 @@ export class OperatorWorld {
   ): Promise<void> {
     const { cluster } = readMarketOrigin(office.data);
     const path = join(this.archive, cluster);
-    const objects = objectsInFolder(openArchive(this.archive, {}), `${cluster}/`);
+    const objects = this.#objectsOf(path);
     await office.connectToArchive(this.archive, objects);
     await meanwhile?.();
     const folder = this.folders.find((each) => each.path === path) ?? {
