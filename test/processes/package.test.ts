@@ -35,7 +35,10 @@ import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 const fastInstallFlags = "--prefer-offline --no-audit --no-fund";
 /** This timeout allows for a busy machine and empty caches. */
 const installTimeoutMs = 200_000;
-const tsc = join(root, "node_modules/.bin/tsc");
+/** Checks the packages' declarations, but not TypeScript's own. scripts/check.ts explains the other two settings. */
+const tsc = `GOGC=400 '${join(root, "node_modules/.bin/tsc")}' --checkers 1 --skipDefaultLibCheck`;
+/** The program that `npx` finds. Starting `npx` costs more than most subcommands, so not every command uses it. */
+const installedBazaar = "node_modules/.bin/bazaar";
 const esbuild = join(root, "node_modules/.bin/esbuild");
 
 const terminal = new Terminal("empty");
@@ -120,7 +123,7 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
     new BazaarClient({ url: "http://127.0.0.1:8000", token }).close();
     console.log(token);`;
   writeFileSync(join(project, "shop.mts"), program);
-  await shop.run(`cd shop && '${tsc}' --ignoreConfig --strict --target es2022 --module nodenext shop.mts`);
+  await shop.run(`cd shop && ${tsc} --ignoreConfig --strict --target es2022 --module nodenext shop.mts`);
   assert.match(await shop.run("node shop/shop.mjs"), /^[\w-]+\.[\w-]+\.[\w-]+\n$/);
   await shop.run(`'${esbuild}' shop/shop.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
 });
@@ -135,7 +138,7 @@ test("the programs of the guide to one's own shop also compile as TypeScript", a
   });
   // JavaScript has no annotations on parameters.
   const flags = "--ignoreConfig --strict --noImplicitAny false --noEmit --types node --module nodenext";
-  await terminal.run(`'${tsc}' ${flags} --target es2024 ${files.join(" ")}`);
+  await terminal.run(`${tsc} ${flags} --target es2024 ${files.join(" ")}`);
 });
 
 /**
@@ -165,15 +168,15 @@ test("every example in client-examples.md prints its documented output against a
     ["Pen", numericCell("2")],
   ]);
   writeFileSync(join(terminal.directory, "items.xlsx"), buildWorkbook({ Items: sheet }));
-  assert.match(await terminal.run("npx --no-install bazaar import items.xlsx --dry-run"), /^1 added/m);
+  assert.match(await terminal.run(`${installedBazaar} import items.xlsx --dry-run`), /^1 added/m);
 
-  const strictly = `'${tsc}' --ignoreConfig --strict --target es2024 --types node example-*.mts`;
+  const strictly = `${tsc} --ignoreConfig --strict --target es2024 --types node example-*.mts`;
   const files = writeClientExamples(up.url);
   assert(files.length > 0);
   await terminal.run(`${strictly} --module esnext --moduleResolution bundler --noEmit`);
   await terminal.run(`${strictly} --module nodenext --moduleResolution nodenext`);
   const [secret] =
-    /bzk_\S+/.exec(await terminal.run("npx --no-install bazaar key add web --scope checkout")) ?? [];
+    /bzk_\S+/.exec(await terminal.run(`${installedBazaar} key add web --scope checkout`)) ?? [];
   for (const { file, prints } of files) {
     assert.equal(
       await terminal.run(`CHECKOUT_KEY=${secret} node ${file.replace(".mts", ".mjs")}`),
@@ -183,7 +186,7 @@ test("every example in client-examples.md prints its documented output against a
   }
   await terminal.run(`'${esbuild}' example-0.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
   assert.match(
-    await terminal.run("npx --no-install bazaar export order-1"),
+    await terminal.run(`${installedBazaar} export order-1`),
     /^order_number,.*\r\n0,1,.*,FishCo,3,/,
   );
 
@@ -218,7 +221,7 @@ test("the example test in docs/test-your-shop.md passes, and its client has a ty
       await shop(market.client);
     }`;
   for (const name of ["typed.mts", "typed.cts"]) writeFileSync(join(terminal.directory, name), typed);
-  await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module node16 --noEmit typed.?ts`);
+  await terminal.run(`${tsc} --ignoreConfig --strict --target es2022 --module node16 --noEmit typed.?ts`);
 });
 
 // Only the full test run (`npm run prove`) includes these tests, because guides.test.ts runs the same examples from the
@@ -260,13 +263,13 @@ fullTest(
 
 test("`bazaar demo` runs from the installed package", async () => {
   assert.match(
-    await terminal.run("npx --no-install bazaar demo --dialect pygmy", installTimeoutMs),
+    await terminal.run(`${installedBazaar} demo --dialect pygmy`, installTimeoutMs),
     /^PASSED: pygmy/m,
   );
 });
 
 test("`bazaar playground --out` writes the page from the installed package, and refuses to overwrite an unrelated file", async () => {
-  const command = "node_modules/.bin/bazaar playground --out";
+  const command = `${installedBazaar} playground --out`;
   const [address = ""] = /file:\S+/.exec(await terminal.run(`${command} 'my site/#1.html'`)) ?? [];
   assert(readFileSync(new URL(address)).includes('id="worker"'));
   assert.match(await terminal.run(`${command} package.json 2>&1 || test $? -eq 2`), /is not replaced/);
@@ -276,7 +279,7 @@ test("on a Node version that is too old, `bazaar` switches to the project's own 
   const older = `Object.defineProperty(process, "versions", { value: { ...process.versions, node: "22.1.0" } });
     process.execPath = "/usr/bin/node";`;
   writeFileSync(join(terminal.directory, "older.mjs"), older);
-  const bazaar = "node --import ./older.mjs node_modules/.bin/bazaar";
+  const bazaar = `node --import ./older.mjs ${installedBazaar}`;
   const told = await terminal.run(
     `XDG_CACHE_HOME="$PWD/cache" BAZAAR_DOWNLOAD_NODE=false ${bazaar} up 2>&1 || test $? -eq 2`,
   );
