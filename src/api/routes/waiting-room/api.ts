@@ -432,7 +432,7 @@ export const api = featureApi({
     },
     "too-many-admissions": {
       status: 409,
-      meaning: "The running sales have together reached the limit of 250,000 presale admissions.",
+      meaning: "The running sales have together issued presale admissions to 250,000 customers.",
       message: `The running sales can issue admissions to at most ${saleLimits.issued} customers. End a past sale, or send the customer to the queue.`,
     },
     "no-presale": {
