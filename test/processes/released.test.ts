@@ -2,7 +2,6 @@
  * Tests that the data directories, backups and archives of released versions can still be opened without loss, and that
  * those versions' public interfaces still exist.
  */
-// Needs its own process, because it reuses store threads regardless of BAZAAR_TEST_DEPTH.
 
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -12,14 +11,12 @@ import { gunzipSync } from "node:zlib";
 import Database from "better-sqlite3";
 import { call } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { reuseStoreThreads } from "../../scripts/reuse-store-threads.ts";
 import { featureMetrics } from "../../src/api/routes/index.ts";
 import { latestRules } from "../../src/app/schema.ts";
 import { acceptedFlags } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
 import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
 import { metricFamilies } from "../../src/protocol/metrics.ts";
-import { restore as runRestore } from "../../src/recovery/entrances/restore.ts";
 import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 import {
@@ -31,8 +28,6 @@ import {
   unpackReleasedData,
   waitForNewestRules,
 } from "./released.test-support.ts";
-
-reuseStoreThreads();
 
 interface Release {
   readonly format: ReleasedFormat;
@@ -80,16 +75,6 @@ function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"
   return directory;
 }
 
-/** Calls the function behind `bazaar restore`, which saves starting a process and its threads. */
-async function restoreInProcess(t: TestContext, source: string): Promise<string> {
-  const data = join(temporaryDirectory(t), "restored");
-  const switches = { check: false, staging: false, "keep-log": false };
-  const unset = { until: undefined, "host-name": undefined, log: undefined, replaces: undefined };
-  const output = { say: () => {}, print: () => {} };
-  await runRestore(source, { data, orders: "1", undo: [], ...switches, ...unset }, output);
-  return data;
-}
-
 const databasePath = (data: string, replica: string): string =>
   join(currentDataDirectory(data), replica, "orders.sqlite");
 
@@ -104,12 +89,11 @@ function readOrderRows(data: string): readonly Readonly<Record<string, unknown>>
 
 /** Compares a restore with the release's own database. Starts are costly, so formats before the last two answer only at the full depth. */
 async function assertRestores(t: TestContext, source: string, format: ReleasedFormat): Promise<void> {
-  const startsProcesses = isFullDepth || releases.slice(-2).some((each) => each.format === format);
-  const restored = await (startsProcesses ? restore : restoreInProcess)(t, source);
+  const restored = await restore(t, source);
   const [rows, releasedRows] = [readOrderRows(restored), readOrderRows(unpack(t, format, "data"))];
   assert.equal(rows.length, releasedRows.length);
   for (const [i, row] of rows.entries()) assert.partialDeepStrictEqual(row, releasedRows[i]);
-  if (!startsProcesses) return;
+  if (!isFullDepth && !releases.slice(-2).some((each) => each.format === format)) return;
   const market = await startMarket(t, { standalone: true, prepare: (data) => renameSync(restored, data) });
   await assertRecordedReplies(market, format);
   if (isFullDepth) await assertReplicasAgree(market);
