@@ -15,7 +15,7 @@ export interface components {
             readonly volume?: number;
             /** @description The part of `volume` that customers sold to the market. It is present only if the market takes sell orders, and the item was first ordered under rules version 12 or later. */
             readonly sellVolume?: number;
-            /** @description Units that customers have bought, also in bundles, less cancellations, returns and units sold to the market. Absent if sales figures are hidden from the caller. */
+            /** @description The units that customers have bought, alone or in bundles. Cancellations, returns and orders of the type `sell` lower it. Absent if sales figures are hidden from the caller. */
             readonly unitsSold?: number;
             readonly title?: string;
             readonly topic?: string;

@@ -39,7 +39,7 @@ export const processSubcommands = {
     operands: ["A", "B"],
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
-      "Connections stay open, and blocked data arrives after `heal`. In a market that runs with --protocol, a request that times out during the cut is lost. Connections of clients are not affected.",
+      "Connections stay open, and blocked data arrives after `heal`. In a published system (--protocol), a request between two servers never arrives if it times out during the cut. Connections of clients are not affected.",
       "A and B are names of processes, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`, as in `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),

@@ -60,7 +60,7 @@ export const itemReply = namedSchema(
         integer,
       ),
       unitsSold: describe(
-        "Units that customers have bought, also in bundles, less cancellations, returns and units sold to the market. Absent if sales figures are hidden from the caller.",
+        "The units that customers have bought, alone or in bundles. Cancellations, returns and orders of the type `sell` lower it. Absent if sales figures are hidden from the caller.",
         integer,
       ),
       title: string,
