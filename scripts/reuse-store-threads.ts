@@ -3,8 +3,8 @@
  * stores, and loading a new thread's modules takes several times as long as a typical store test.
  *
  * A reused thread evaluates its entry module again, with a new message port. A thread that has failed is terminated
- * instead, because only that closes its database. Real markets, single test files and `npm run prove` never reuse
- * threads.
+ * instead, because only that closes its database. Real markets never reuse threads. Single test files and
+ * `npm run prove` do so only if the test file calls `reuseStoreThreads` itself.
  */
 import { EventEmitter } from "node:events";
 import { syncBuiltinESMExports } from "node:module";

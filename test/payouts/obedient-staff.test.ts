@@ -21,7 +21,9 @@ import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from 
 
 const items = fc.constantFrom<Item>("teapot", "vase", "cup");
 const ways = fc.constantFrom("right", "right", "cash", "unpaid", "unpaid");
-const copies = fc.record({ refund: fc.constantFrom("cancel", "cancel", "return", 500) });
+const copies = fc.record({
+  refund: fc.constantFrom<number | "cancel" | "return">("cancel", "cancel", "return", 500),
+});
 const buyers: fc.Arbitrary<Buyer> = fc.record({
   pays: fc.constantFrom(
     "card",

@@ -287,7 +287,7 @@ function describeChoice(choice: Choice, survey: Survey): string {
     ...describeAction(choice, survey),
     ...[...new Set([...ignores, ...unread])].map(
       (other) =>
-        `Choose this only if ${sourceName(other)} was a test copy: its revocations and erasures are not repeated.`,
+        `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, and customers that it erased stay.`,
     ),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
