@@ -308,7 +308,7 @@ function errorsPage(): MarkdownBlocks {
         return [
           String(status),
           inlineCode(reason),
-          toMarkdown(meaning) + (fields && ` The error can have the ${noun} ${fields}.`),
+          toMarkdown(meaning) + (fields && ` (Possible ${noun} of this error: ${fields}.)`),
         ];
       }),
     ),

@@ -23,7 +23,7 @@ const withoutParents = ([name = "", ...cells]: Row): Row => [
   ...cells,
 ];
 
-const inSameTable = "in the table above (look for the word after a name's last dot)";
+const inSameTable = "in the table above";
 
 /** Completes a sentence such as "The body has the field" with `names`, and says where they are described. */
 function describeShared(start: string, names: readonly string[], source: string): string {
@@ -61,7 +61,7 @@ export function createTableWriter(headings: Row): TableWriter {
       const key = keyOf(withoutParents(row));
       const earlier = linksByRow.get(key) ?? linksByRow.get(keyOf(row));
       const similar = linksByMeaning.get(meaningKeyOf(withoutParents(row)));
-      if (own.has(key)) shared.push({ source: inSameTable, name });
+      if (own.has(key)) shared.push({ source: inSameTable, name: `${name} (see ${own.get(key)?.[0]})` });
       else if (earlier !== undefined && !isComplete) shared.push({ source: `under ${earlier}`, name });
       else if (similar !== undefined && !isComplete)
         shared.push({ source: `under ${similar}`, name: `${name} (${row[typeColumn]})` });

@@ -116,7 +116,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "On the leader: the log that is waiting to be archived, as a fraction of the most that Bazaar keeps for that purpose in etcd or PostgreSQL. Above 1, Bazaar deletes entries that the archive cannot restore yet.",
+    help: "On the leader: the log that is waiting to be archived, as a fraction of the most that Bazaar keeps for that purpose in etcd or PostgreSQL. Above 1, Bazaar deletes the oldest of these entries from etcd or PostgreSQL without waiting for the archive. Losing all hosts could then lose orders.",
   },
   bazaar_archive_failing: {
     type: "gauge",

@@ -36,7 +36,7 @@ const replyHeaderDescriptions = {
   "Bazaar-Position": "The log position of the state that the answer shows.",
   "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. Cached replies are equally up to date.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, which expires at most a second after a reply with status 200. If an order in a batch got status 503 or 504, the issued key stays valid, so that you can repeat the batch.",
+    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). After status 200 there is nothing to repeat, so the issued key expires within a second. A batch has status 200 even if some of its orders failed. If one of them got 503 or 504, the issued key stays valid, so that you can repeat the batch.",
   "Idempotent-Replayed":
     "It is `true` if the reply is the stored answer to an earlier attempt at this request. This can happen even if you sent the request only once, because the front-end retries too.",
   Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
@@ -165,7 +165,7 @@ const anonymousAccessTexts = {
   shop: " Unless the market's access is `private`, no key is needed.",
   open: " If the market's access is `open`, callers need no key.",
   tokenless:
-    " Callers need no key if the market's access is `open` and it has no token from `BAZAAR_TOKEN` or `data/token`.",
+    " If the market's access is `open`, callers need no key, unless a token in `BAZAAR_TOKEN` or `data/token` protects the market.",
   never: "",
 } as const;
 
@@ -223,7 +223,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside` (units that are not for sale).",
+          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. A movement's numbers are differences, not stock levels. To get the change in `onHand`, add up the movement's `displaced`, `quantity`, `held`, `committed` and `aside`.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

@@ -23,7 +23,7 @@ export const dataSubcommands = {
   }),
   export: subcommand({
     summary:
-      "print all items, orders, payments, taxes or movements of stock; or the orders of one order replica (or `leader`)",
+      "print all items, orders, payments, taxes or stock movements, or the orders that the replica NAME stores",
     operands: ["items|orders|payments|taxes|movements|NAME"],
     flags: {
       from: text("TIME", "only what happened from this day or time on, such as 2027-03-01"),
@@ -51,7 +51,7 @@ export const dataSubcommands = {
       data,
     },
     notes: [
-      "You can export the orders of a named replica even while it is down. The other exports need a majority of the order replicas to be running.",
+      "NAME is an order replica's name, such as `order-2`, or the word `leader`. `bazaar export order-2` works even while that replica is down. Exporting `items`, `orders`, `payments`, `taxes` or `movements` needs a majority of the order replicas to be running.",
     ],
   }),
   backup: subcommand({
@@ -84,7 +84,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "the id of a test copy of the market that wrote to the same archive. The restore then ignores that copy's shipments, refunds, erasures and revocations, which it could otherwise take for real ones. With --until, you can also undo later changes of orders, as with `restore --undo`: for example, `--undo cancellations` reopens the orders cancelled since then; may be repeated",
+        "changes that the restore should not keep. If a test copy of the market wrote to the same archive, give that copy's id, or the restore could take its shipments, refunds, erasures and revocations for real ones. With --until, an order that was shipped, refunded or cancelled after that time normally stays so. You can undo such changes as with `restore --undo`: for example, `--undo cancellations` reopens the cancelled orders; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",

@@ -76,7 +76,7 @@ export const labSubcommands = {
       "The mode `session` looks up an item, and may order it if it is in stock. `mixed` chooses between an order and a read. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
       "If the market in --data was started with --protocol, `shop` uses that published system's API by default, provided that the API supports your other flags. See docs/published-systems.md.",
       "--record leaves out bundles. With --alone, you declare that nobody else places orders, so that `verify` can check whether the recorded stock adds up. If the market restocks items automatically, that check needs the restocking rule. `shop` takes that rule from --data, from `--dialect toystore`, or from `restock` in your --dialect file; --url is not enough.",
-      "If the market's access is `shop` or `private`, this command authenticates with the token that the market keeps on this machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
+      "If the market's access is `shop` or `private`, this command authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url it never reads that directory's token, so set BAZAAR_TOKEN, for example to the secret of a key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({
@@ -170,7 +170,7 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "With --protocol, exit code 0 means that the known violations of the protocol were found; 3 means that one of them was not. With --fault-model, violations do not affect the exit code.",
+      "Each published protocol is known to violate some guarantees, for example by losing an order, and --protocol tries to reproduce those violations. Exit code 0 then means that all of them occurred, and 3 that at least one did not. With --fault-model, violations do not affect the exit code.",
       "The known violations of asterix are a lost order, a duplicated order and stock taken without an order. Those of toystore and flask are a lost order and a stale read. Those of pygmy are an oversold item, a stale read and catalogs that differ.",
     ],
   }),
@@ -218,7 +218,7 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "Without --url, `evaluate` starts markets of its own. It measures how latency depends on the share of orders, how long each tier takes, and how much cache invalidation slows a purchase. It also kills processes to see what clients notice, and compares cache sizes. The page also shows the published figures.",
+      "Without --url, `evaluate` starts markets of its own. It measures latency while clients follow more and more of their lookups with an order. It times each tier, and the delay that cache invalidation adds to a purchase. It also kills processes to see what clients notice, and compares cache sizes. The report, index.html, shows the results, and the figures that the authors of the published systems measured.",
       "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
       "The exit code is 3 if a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, only Bazaar's results decide the exit code.",
     ],

@@ -4,7 +4,7 @@ import { data, json, type Subcommand } from "../../lib/command-line/subcommand.t
 
 export const customerSubcommands = {
   "forget-customer": {
-    summary: "erase a customer's name and references from their orders and holds",
+    summary: "erase a customer's name and the `reference` fields from their orders and holds",
     operands: ["[CUSTOMER]"],
     flags: {
       order: integer(

@@ -9,7 +9,7 @@ export const holdSettings = {
     ...integer(
       "SECONDS",
       [1, holdRequestLimits.ticksMax],
-      "how long a hold can last, extensions included, up to 14 days. Holds made with a buyer's token last at most 900 seconds. If the market has a token from BAZAAR_TOKEN or data/token, so do strangers' holds (default: a day)",
+      "how long a hold can last, extensions included. Holds made with a buyer's token last at most 900 seconds. Those 900 seconds also limit strangers' holds, if a token in BAZAAR_TOKEN or data/token protects the market. You can set this flag to at most 14 days (default: a day)",
     ),
   },
   unitsPerHold: {

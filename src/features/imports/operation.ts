@@ -58,7 +58,7 @@ const stockNote =
 
 export const importSubcommands = {
   import: {
-    summary: "add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none",
+    summary: "add and update items from a spreadsheet or a shop system's export; imports all rows or none",
     operands: ["FILE"],
     flags: {
       ...fileFlags,

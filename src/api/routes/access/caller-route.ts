@@ -28,7 +28,10 @@ export const callerRoute = route("GET /caller", {
         {
           keyId: integer,
           rules: describe("The version of the market's rules.", integer),
-          sides: describe("The types of order that the market takes.", array(stringEnum("buy", "sell"))),
+          sides: describe(
+            "The types of order that the market takes. With `buy`, the customer buys units. With `sell`, the customer sells units to the market, as in stock trading.",
+            array(stringEnum("buy", "sell")),
+          ),
         },
       ),
     ),

@@ -114,7 +114,10 @@ export const api = featureApi({
   ],
   changes: {
     "customer-erased": {
-      orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
+      orders: describe(
+        "In a `customer-erased` change: the numbers of the orders from which the customer was erased.",
+        array(integer),
+      ),
       changes: describe(
         "The positions of the feed's earlier changes that showed holds of the customer who was erased. The erasure has removed the customer from those changes.",
         array(integer),

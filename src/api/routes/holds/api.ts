@@ -160,7 +160,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("POST /holds/release", {
     summary:
-      "Release the active holds that match all given conditions, oldest first. One request stops after 2,000 lines, or after it has withdrawn an offer to a customer on a waiting list. While `remaining` is above 0, send it again with a new `Idempotency-Key`.",
+      "Release the active holds that match all given conditions, oldest first. One request might not release them all. It stops once the released holds have 2,000 lines in total, or once it has released a hold that Bazaar made for a customer on a waiting list. While the reply's `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
     since: stockSince,
     body: bulkReleaseBody,

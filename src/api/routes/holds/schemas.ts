@@ -215,7 +215,7 @@ export const holdReply = namedSchema(
         boolean,
       ),
       settled: describe(
-        "True if the hold became an order through a confirmation that had both a payment's `reference` and `ifExpired`, the field that says what to do if the payment comes late. The order has that reference.",
+        "True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. Bazaar treats a confirmation as such a payment if the request has the two fields `reference` and `ifExpired` (docs/payments.md).",
         boolean,
       ),
       refundDue: describe(

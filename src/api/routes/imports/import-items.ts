@@ -116,15 +116,15 @@ export const importOptions = {
     textList,
   ),
   sameLocation: repeatedParameter(
-    "`NAME=EXISTING` says that the location that the file calls NAME is the market's location EXISTING.",
+    "Use this if the file has another name for one of your locations. For example, `Warehouse North=north` makes Bazaar read the file's `Warehouse North` as your existing location `north`.",
     textList,
   ),
   requireLocation: parameter(
-    "A stock count that names no location applies to the location `default`. If true, such a count is refused if it gives units to an item that is stocked only at other locations. It is also refused if it would change the stock at `default` of an item that has units elsewhere, unless the file is a shop platform's inventory export or has a column for locations.",
+    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`: the count differs from the stock at `default`, and may include the units elsewhere. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. If true, such a count is refused. A market that runs with `--import-surplus ask` always refuses it.",
+    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Set this parameter to true to have such a count refused. A market that runs with `--import-surplus ask` always refuses it.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
@@ -142,7 +142,12 @@ const choices = describe(
         answer: describe("The value for the parameter `answer`.", string),
         label: describe("A description of the choice, to show to a person.", string),
       },
-      { units: describe("The total units in the ambiguous rows, if you choose this answer.", integer) },
+      {
+        units: describe(
+          "How many units Bazaar would read in total with this choice. For example, if two columns could hold the quantities, each column is a choice, and this is its sum.",
+          integer,
+        ),
+      },
     ),
   ),
 );

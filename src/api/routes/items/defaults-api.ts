@@ -12,7 +12,7 @@ import { annotate, describe, object, optional } from "../../http/schemas/reader.
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnitsPerBuyerField = describe(
-  "How many units each buyer may take in a sale that you create without `unitsPerBuyer`, if its items have no purchase limits. If they have limits, the sale uses the highest of those instead. Neither default applies unless this field is set.",
+  "If this field is set, Bazaar limits the units per buyer in each sale that you create without `unitsPerBuyer`. It uses the highest purchase limit of the sale's items, or this number if they have no limits. If the field is not set, such a sale gets no `unitsPerBuyer`.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(

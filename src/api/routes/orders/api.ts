@@ -134,7 +134,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. In an `open` market with a token from `BAZAAR_TOKEN` or `data/token`, a caller without a key needs it to see `customer` and `reference`. It can also be sent in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. A market whose access is `open` shows orders to callers without a key. If a token in `BAZAAR_TOKEN` or `data/token` protects that market, those callers must send the secret to see the order's `customer` and `reference`. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,

@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a request that changes the order shows where the units were reserved. That can be outdated, because staff may ship any units on hand, even those reserved for another order.",
+        "The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ if, for example, the mug that was reserved for Ben has left in Ada's parcel.",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),
@@ -103,14 +103,17 @@ const importReply = namedSchema(
         integer,
       ),
       partial: describe(
-        "Orders that have a parcel of this file, and still have units to ship.",
+        "The numbers of the orders for which the imported file lists a parcel, but which still have other units to ship.",
         array(integer),
       ),
       problems: describe(
         "The parcels that could not be recorded, each with its line in the file.",
         array(reply({ line: integer, order: integer, problem: string })),
       ),
-      warnings: describe("What is skipped, or perhaps not read as you meant it.", array(fileWarningSchema)),
+      warnings: describe(
+        "Warnings about contents of the imported file that Bazaar skipped or may have misread.",
+        array(fileWarningSchema),
+      ),
       ...tableReadingFields,
     },
     { sheet: sheetSchema },

@@ -44,7 +44,7 @@ export const api = featureApi({
   routes: [
     route("GET /orders/:number/purchase", {
       summary:
-        "Get an order's purchase, which is the first order together with all its exchanges. The reply says who owes money, and how much the payment provider should hold after all refunds.",
+        "Get the purchase to which an order belongs. Exchanging goods creates a new order, and a purchase is the buyer's original order together with all such new orders. The reply says who owes money, and how much the payment provider should hold after all refunds.",
       allow: allowOperators("read", "checkout"),
       parameter: orderPathParameter,
       query: {},
@@ -142,7 +142,8 @@ export const api = featureApi({
     },
     "payment-not-applicable": {
       status: 422,
-      meaning: "The payment that the request states is not possible for this order. `message` says why.",
+      meaning:
+        "The payment cannot be recorded for this order, for example because `amountMinor` is more than the order costs. `message` gives the reason.",
       message: ({ obstacle }) => obstacleMessages[obstacle],
     },
     "order-erased": {

@@ -114,7 +114,7 @@ export const purchaseReply = namedSchema(
         integer,
       ),
       confirmedMinor: describe(
-        "The part of `payableMinor` that your payout program has confirmed as `settled`. The field is absent if that confirmation is outdated, for example because a payment was corrected afterwards.",
+        "How much of the refunds that are due through the payment provider (`payableMinor`) your payout program has confirmed as paid out. The program confirms that by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards.",
         integer,
       ),
       settledByHand: describe(

@@ -34,7 +34,7 @@ const taxSchema = reply(
       boolean,
     ),
     taxable: describe(
-      "The sales on which the tax was charged, without the tax. The field exists from rules version 11 on.",
+      "The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on.",
       reply({ ...taxAmounts, undetermined }),
     ),
   },

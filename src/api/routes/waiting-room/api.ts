@@ -379,7 +379,8 @@ export const api = featureApi({
     },
     "no-units-per-buyer": {
       status: 409,
-      meaning: "The pacing `scarcest` needs a sale with `unitsPerBuyer`.",
+      meaning:
+        "The request sets `pacing` to `scarcest`, which sets aside `unitsPerBuyer` units of every item for each admitted buyer. But the sale has no `unitsPerBuyer`.",
       facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Use the pacing "total", or create the sale with unitsPerBuyer; if it is running, end it first. ${endingWarning}`,

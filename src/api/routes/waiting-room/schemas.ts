@@ -180,7 +180,10 @@ export const saleReply = namedSchema(
         "How the stock limits the number of admitted buyers: `scarcest` goes by the item that is closest to selling out, and `total` by the combined stock of all items. If the field is absent, the pacing is `total`.",
         stringEnum(...admissionPacingModes),
       ),
-      issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
+      issued: describe(
+        "How many admissions your server has issued to let chosen customers skip the queue. Only a sale that was created with `presale: true` has this field.",
+        integer,
+      ),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
         "Seconds until admissions begin. After the opening or a restore, a sale with a long queue waits until all buyers have had time to poll again.",

@@ -78,7 +78,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         item: parameter(
-          "An item's id. The reply then has only the warnings about bundles, and only those in which this item is the bundle or a component.",
+          "An item's id. The reply then leaves out the warnings about sales. It lists the cases in which buying a bundle bypasses a component's purchase limits or sale dates, and this item is that bundle or that component.",
           queryInteger(1),
         ),
       },

@@ -150,10 +150,13 @@ const refundCommonFields = {
   breakdown: refundBreakdownSchema,
   reversedAt: describe("When the refund that `refundId` names was reversed or corrected.", timestamp),
   owedMinor: describe(
-    "If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled.",
+    "What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50.",
     integer,
   ),
-  correctedBy: describe("The `refundId` of the refund that has replaced this one.", integer),
+  correctedBy: describe(
+    "If the refund `refundId` was corrected: the id of the refund that replaced it.",
+    integer,
+  ),
   paidElsewhere: describe("True if refund `refundId` was paid without the payment provider.", boolean),
 };
 
@@ -275,7 +278,7 @@ export const orderOptionalFields = {
     integer,
   ),
   olderRefundSteps: describe(
-    "How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules.",
+    "How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. The older rules computed refunds differently: a return refunded its units' full price, even after a partial refund (docs/upgrade.md#find-overpaid-orders).",
     integer,
   ),
   refunds: describe(
@@ -301,7 +304,10 @@ export const orderOptionalFields = {
     string,
   ),
   paid: describe("How the order was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
-  paidMinor: describe("The total that was paid for the order, if a request has stated it.", integer),
+  paidMinor: describe(
+    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`.",
+    integer,
+  ),
   originalReference: describe(
     "The reference with which the order was placed, if `reference` was corrected later.",
     string,
@@ -397,7 +403,7 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded: Bazaar can take a smaller refund as the replacement for a reversed one, and drop the rest of the debt. When you correct a refund, you get one for each entry of `misallocated`.",
+      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). When you correct a refund, Bazaar also warns of each later refund that the mistake had pushed onto another part of the order, such as shipping.",
       array(string),
     ),
     misallocated: describe(
@@ -406,11 +412,11 @@ export const orderReply = namedSchema(
         reply(
           {
             refundId: describe(
-              "The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`.",
+              "The id of a later refund that Bazaar took from another part of the order, such as shipping, because the refund that you have just corrected had used up the intended part. To move the later refund to the intended part, correct it too, with `reallocate: true`.",
               integer,
             ),
             amountMinor: describe(
-              "How much of this refund was charged to the wrong part of the order, such as shipping, and can be moved to the intended part after your correction.",
+              "How much of the later refund can now be moved to the part of the order for which you meant it. For example, you meant 2.50 for a mug, but a mistaken refund had used up the mug's price, so Bazaar took them from shipping. After you have corrected that mistake, the 2.50 can be moved.",
               integer,
             ),
           },

@@ -168,7 +168,12 @@ export function readOrder(
 }
 
 function itemReferenceFields(side: Side, name: keyof typeof itemIdentifierFields): Entries {
-  const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
+  const limit = describe(
+    side === "buy"
+      ? "The highest price per unit that the buyer accepts."
+      : "In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts.",
+    price,
+  );
   return { [name]: itemIdentifierFields[name], quantity, [priceLimitFieldNames[side]]: optional(limit) };
 }
 

@@ -226,7 +226,7 @@ export const api = featureApi({
     },
     "too-many-changes": {
       status: 409,
-      meaning: `The order has reached its limit of ${eventsOfKindMax} changes of this kind, such as partial refunds. Very large changes reach the limit sooner.`,
+      meaning: `The order has reached its limit of ${eventsOfKindMax} changes of this kind, such as partial refunds. You also get this error if the order's fulfillments together list too many lines and bundle components (docs/reference/limits.md).`,
       message: `This order has reached its limit of ${eventsOfKindMax} changes of this kind (fewer if they are large). You can still ship, refund or return everything that remains at once.`,
     },
   },

@@ -82,7 +82,8 @@ export const api = featureApi({
     },
     "write-off-too-large": {
       status: 409,
-      meaning: "The location in `missingAt` has fewer units on hand than are said to be missing there.",
+      meaning:
+        "The request writes off more units than Bazaar has on record at the location `missingAt`. For example, you report 3 mugs as missing at north, but north's `onHand` is 2.",
       facts: { line: integer, location: string, ...quantityErrorFields },
       message: ({ line, location, requested, available }) =>
         `${quote(location)} has ${unitsText(available)} for line ${line} on hand, so ${requested} cannot be missing there. Set "missingAt" to the location that GET /to-ship/{number} shows for the units.`,

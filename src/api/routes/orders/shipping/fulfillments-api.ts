@@ -47,13 +47,13 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. A parcel may take any units on hand, so that unit may already have left with another order. Bazaar then takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If you have already sent Ben's reserved mug to Ada, Ben's parcel takes the mug that was reserved for Ada (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
   parts: optional(
     describe(
-      "Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`.",
+      "Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. If you list any units of an order's line, list all that the parcel has of that line, including a bundle's components. The other lines are sent from `location`.",
       list("parts", pickedPart, requestLimits.partsPerOrder),
     ),
   ),
@@ -150,7 +150,7 @@ export const api = featureApi({
     "parts-mismatch": {
       status: 409,
       meaning:
-        "The picked units that the request lists in `parts` do not match the units that the parcel needs for that line of the order.",
+        "The request's `parts`, which say from which locations the parcel's units were taken, have the wrong items or quantities for a line. For example, the parcel has 2 mugs, but `parts` lists 1.",
       facts: { line: integer },
       message: ({ line }) =>
         `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship/{number} does, or none.`,
