@@ -265,9 +265,9 @@ export interface components {
              * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly refundReversedAt?: string;
-            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
+            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
             readonly refundOwedMinor?: number;
-            /** @description The `refundId` of the refund that has replaced this one. */
+            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
             readonly refundCorrectedBy?: number;
             /** @description True if refund `refundId` was paid without the payment provider. */
             readonly refundPaidElsewhere?: boolean;
@@ -279,7 +279,7 @@ export interface components {
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price. */
             readonly owedMinor?: number;
-            /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. */
+            /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. The older rules computed refunds differently: a return refunded its units' full price, even after a partial refund (docs/upgrade.md#find-overpaid-orders). */
             readonly olderRefundSteps?: number;
             /** @description The order's refunds for which no goods came back. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
@@ -297,7 +297,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description The total that was paid for the order, if a request has stated it. */
+            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. */
             readonly paidMinor?: number;
             /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
@@ -320,13 +320,13 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. You get one if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded: Bazaar can take a smaller refund as the replacement for a reversed one, and drop the rest of the debt. When you correct a refund, you get one for each entry of `misallocated`. */
+            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). When you correct a refund, Bazaar also warns of each later refund that the mistake had pushed onto another part of the order, such as shipping. */
             readonly warnings?: readonly string[];
             /** @description Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here. */
             readonly misallocated?: readonly {
-                /** @description The id of the refund that was charged to the wrong part of the order. To move it back, correct it with `reallocate: true`. */
+                /** @description The id of a later refund that Bazaar took from another part of the order, such as shipping, because the refund that you have just corrected had used up the intended part. To move the later refund to the intended part, correct it too, with `reallocate: true`. */
                 readonly refundId: number;
-                /** @description How much of this refund was charged to the wrong part of the order, such as shipping, and can be moved to the intended part after your correction. */
+                /** @description How much of the later refund can now be moved to the part of the order for which you meant it. For example, you meant 2.50 for a mug, but a mistaken refund had used up the mug's price, so Bazaar took them from shipping. After you have corrected that mistake, the 2.50 can be moved. */
                 readonly amountMinor: number;
                 /** @description If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected. */
                 readonly exchangedFor?: number;
@@ -338,7 +338,7 @@ export interface components {
         readonly NewOrder: {
             readonly name: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
@@ -377,7 +377,7 @@ export interface components {
         } | {
             readonly sku: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
@@ -453,7 +453,7 @@ export interface components {
         } | {
             readonly name: string;
             readonly quantity: number;
-            /** @description The lowest acceptable price per unit. */
+            /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
              * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
@@ -471,7 +471,7 @@ export interface components {
         } | {
             readonly sku: string;
             readonly quantity: number;
-            /** @description The lowest acceptable price per unit. */
+            /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
              * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
@@ -569,7 +569,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if the hold became an order through a confirmation that had both a payment's `reference` and `ifExpired`, the field that says what to do if the payment comes late. The order has that reference. */
+            /** @description True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. Bazaar treats a confirmation as such a payment if the request has the two fields `reference` and `ifExpired` (docs/payments.md). */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
@@ -579,7 +579,7 @@ export interface components {
         readonly NewHold: {
             readonly name: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
@@ -602,7 +602,7 @@ export interface components {
         } | {
             readonly sku: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
@@ -788,7 +788,7 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. The change in `onHand` is the sum of this field, `quantity`, `held`, `committed` and `aside` (units that are not for sale). */
+            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. A movement's numbers are differences, not stock levels. To get the change in `onHand`, add up the movement's `displaced`, `quantity`, `held`, `committed` and `aside`. */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
@@ -855,7 +855,7 @@ export interface components {
             readonly keyId?: number;
             /** @description The version of the market's rules. */
             readonly rules?: number;
-            /** @description The types of order that the market takes. */
+            /** @description The types of order that the market takes. With `buy`, the customer buys units. With `sell`, the customer sells units to the market, as in stock trading. */
             readonly sides?: readonly ("buy" | "sell")[];
         };
         /**
@@ -1071,7 +1071,7 @@ export interface components {
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
-            /** @description Only in a presale: how many admissions the shop's server has issued. */
+            /** @description How many admissions your server has issued to let chosen customers skip the queue. Only a sale that was created with `presale: true` has this field. */
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
@@ -1206,7 +1206,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The sales on which the tax was charged, without the tax. The field exists from rules version 11 on. */
+                    /** @description The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1251,7 +1251,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The sales on which the tax was charged, without the tax. The field exists from rules version 11 on. */
+                    /** @description The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Use the list from a `GET` request. The reply to a request that changes the order shows where the units were reserved. That can be outdated, because staff may ship any units on hand, even those reserved for another order. */
+            /** @description The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ if, for example, the mug that was reserved for Ben has left in Ada's parcel. */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1340,7 +1340,7 @@ export interface components {
             readonly unchanged: number;
             /** @description The number of rows that were skipped because their tracking text is missing, or because they have a status such as `Void`. */
             readonly skipped: number;
-            /** @description Orders that have a parcel of this file, and still have units to ship. */
+            /** @description The numbers of the orders for which the imported file lists a parcel, but which still have other units to ship. */
             readonly partial: readonly number[];
             /** @description The parcels that could not be recorded, each with its line in the file. */
             readonly problems: readonly {
@@ -1348,7 +1348,7 @@ export interface components {
                 readonly order: number;
                 readonly problem: string;
             }[];
-            /** @description What is skipped, or perhaps not read as you meant it. */
+            /** @description Warnings about contents of the imported file that Bazaar skipped or may have misread. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             readonly encoding: string;
             /** @description Which of the file's headings Bazaar used for each column that it knows, such as the quantity. */
@@ -1396,7 +1396,7 @@ export interface components {
             readonly sharedWith?: readonly number[];
             /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable. */
             readonly payableMinor?: number;
-            /** @description The part of `payableMinor` that your payout program has confirmed as `settled`. The field is absent if that confirmation is outdated, for example because a payment was corrected afterwards. */
+            /** @description How much of the refunds that are due through the payment provider (`payableMinor`) your payout program has confirmed as paid out. The program confirms that by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
             /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
@@ -1535,9 +1535,9 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. A parcel may take any units on hand, so that unit may already have left with another order. Bazaar then takes the unit that the other order had reserved (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If you have already sent Ben's reserved mug to Ada, Ben's parcel takes the mug that was reserved for Ada (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
-            /** @description Where the units were picked, as in the `parts` of `GET /to-ship`. For each line of the order, list either all of its parts or none. Lines without listed parts are sent from `location`. */
+            /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. If you list any units of an order's line, list all that the parcel has of that line, including a bundle's components. The other lines are sent from `location`. */
             readonly parts?: readonly {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
@@ -1702,7 +1702,7 @@ export interface components {
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
             readonly coversBundles?: boolean;
-            /** @description How many units each buyer may take in a sale that you create without `unitsPerBuyer`, if its items have no purchase limits. If they have limits, the sale uses the highest of those instead. Neither default applies unless this field is set. */
+            /** @description If this field is set, Bazaar limits the units per buyer in each sale that you create without `unitsPerBuyer`. It uses the highest purchase limit of the sale's items, or this number if they have no limits. If the field is not set, such a sale gets no `unitsPerBuyer`. */
             readonly saleUnitsPerBuyer?: number;
         };
         /**
@@ -1797,9 +1797,9 @@ export interface components {
              * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
+            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
             readonly owedMinor?: number;
-            /** @description The `refundId` of the refund that has replaced this one. */
+            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
             readonly correctedBy?: number;
             /** @description True if refund `refundId` was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
@@ -1846,9 +1846,9 @@ export interface components {
              * @description When the refund that `refundId` names was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description If the refund that `refundId` names was reversed: how much of it the shop still owes the buyer. A reversal withdraws the record of the refund, but the goods stay returned or cancelled. */
+            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
             readonly owedMinor?: number;
-            /** @description The `refundId` of the refund that has replaced this one. */
+            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
             readonly correctedBy?: number;
             /** @description True if refund `refundId` was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
@@ -1869,33 +1869,33 @@ export interface components {
         readonly LineToBuy: {
             readonly name: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
         } | {
             readonly id: number;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
         } | {
             readonly sku: string;
             readonly quantity: number;
-            /** @description The highest acceptable price per unit. */
+            /** @description The highest price per unit that the buyer accepts. */
             readonly maxPriceMinor?: number;
         };
         readonly LineToSell: {
             readonly name: string;
             readonly quantity: number;
-            /** @description The lowest acceptable price per unit. */
+            /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
         } | {
             readonly id: number;
             readonly quantity: number;
-            /** @description The lowest acceptable price per unit. */
+            /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
         } | {
             readonly sku: string;
             readonly quantity: number;
-            /** @description The lowest acceptable price per unit. */
+            /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
         };
         readonly FailingChange: {
@@ -1918,7 +1918,7 @@ export interface components {
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
-                /** @description The total units in the ambiguous rows, if you choose this answer. */
+                /** @description How many units Bazaar would read in total with this choice. For example, if two columns could hold the quantities, each column is a choice, and this is its sum. */
                 readonly units?: number;
             }[];
         };
