@@ -29,6 +29,7 @@ export const headline: readonly HeadlineRow[] = [
   rateRow("standalone", "orders, standalone", "shop-orders", standalone, singleRedis),
   rateRow("vs-sqlite", "orders, standalone", "shop-orders", standalone, sqlite),
   rateRow("alone", "one order at a time", "shop-alone", ours, redis),
+  ...(baseVersion ? [rateRow("alone-base", "one order at a time", "shop-alone", ours, baseVersion)] : []),
   rateRow("standalone-alone", "one at a time, standalone", "shop-alone", standalone, sqlite),
   rateRow("polls", "polls of a queue", "kept-polls", ours, bare),
   ...(baseVersion ? [rateRow("polls-base", "polls of a queue", "kept-polls", ours, baseVersion)] : []),
