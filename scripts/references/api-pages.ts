@@ -88,7 +88,7 @@ function describeContent(
   if (inner.properties && Object.keys(inner.properties).length === 0) return [];
   const what = `${describeType(inner)}${label === "Reply" && !data ? ", which is not wrapped in a field `data`" : ""}${next ? ", with the field `next` for requesting the next page" : ""}`;
   return [
-    `**${label}:** ${what}.${types && ` An export is sent as ${types} instead.`}`,
+    `**${label}:** ${what}.${types && ` With the parameter \`format\`, the reply is a ${types} file instead.`}`,
     ...fieldTable(linkToRoute(route), `The ${label.toLowerCase()}`, withMeanings(route, fieldRows(inner))),
   ];
 }

@@ -65,7 +65,7 @@ function describeResult(checker: ts.TypeChecker, signature: ts.Signature): strin
     const fields = fieldsOf(variant).filter((name) => name !== tag);
     return value === '"refused"' || fields.length === 0
       ? kind
-      : `${kind} (with the ${fields.length === 1 ? "field" : "fields"} ${listCode(fields)})`;
+      : `${kind} (${value.includes(" | ") ? "each " : ""}with the ${fields.length === 1 ? "field" : "fields"} ${listCode(fields)})`;
   });
   const refusalLast = variants.toSorted((a, b) => Number(a === "`refused`") - Number(b === "`refused`"));
   return `The result's \`${tag}\` is ${refusalLast.join(" or ")}.`;

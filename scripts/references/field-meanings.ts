@@ -153,8 +153,11 @@ const meanings: Readonly<Record<string, string>> = {
   "total.orders periods.orders": "The number of orders that are not cancelled.",
   returnedMinor: "What returns and cancellations took off the revenue.",
   returnedUnits: "The units that were returned or cancelled.",
-  collectedMinor: "The amount before refunds.",
-  netMinor: "The amount after refunds.",
+  collectedMinor: "The tax that was collected, before refunds.",
+  netMinor: "The collected tax minus the refunded tax.",
+  "taxable.collectedMinor": "The amount on which the collected tax was charged.",
+  "taxable.refundedMinor": "The amount on which the refunded tax had been charged.",
+  "taxable.netMinor": "The taxed amount after refunds.",
   bestSellers: "The ten items with the most revenue.",
   "batch.orders": "The orders to place.",
   "batch.data":

@@ -26,8 +26,11 @@ function describePlainType(
 ): string {
   if (type === "null") return "`null`";
   if (format === "date-time") return "time";
-  if (items)
-    return `list${maxItems === undefined ? "" : `(${formatNumber(maxItems)})`} of ${describeType(items)}`;
+  if (items) {
+    const list = maxItems === undefined ? "list" : `list(${formatNumber(maxItems)})`;
+    const element = describeType(items);
+    return `${list}${element.includes(" or ") ? ", in which each element has the type" : " of"} ${element}`;
+  }
   if (maxLength !== undefined) return `text(${formatNumber(maxLength)})`;
   if (minimum === undefined) return type === "string" ? "text" : type;
   const isOpen = maximum === undefined || maximum === Number.MAX_SAFE_INTEGER;

@@ -23,7 +23,8 @@ const withoutParents = ([name = "", ...cells]: Row): Row => [
   ...cells,
 ];
 
-const inSameTable = "in the table above";
+/** The object that contains a nested field, such as `total` for `total.units`. */
+const parentOf = (name: string): string | undefined => name.match(/^`[\w.[\]]+(?=\.)/)?.[0].concat("`");
 
 /** Completes a sentence such as "The body has the field" with `names`, and says where they are described. */
 function describeShared(start: string, names: readonly string[], source: string): string {
@@ -31,6 +32,25 @@ function describeShared(start: string, names: readonly string[], source: string)
   return names.length === 1
     ? `${start} ${list}, which is described ${source}.`
     : `${start}s ${list}, which are described ${source}.`;
+}
+
+/** A field that means the same as `original`, which is an earlier row of its own table. */
+interface Repeat {
+  readonly name: string;
+  readonly original: string;
+}
+
+/** Writes one sentence for all the fields that one nested object shares with another. */
+function describeRepeats(subject: string, repeats: readonly Repeat[]): readonly string[] {
+  return [...Map.groupBy(repeats, ({ name }) => parentOf(name))].flatMap(([owner, fields]) =>
+    [...Map.groupBy(fields, ({ original }) => parentOf(original))].map(([source, group]) =>
+      describeShared(
+        `${owner ?? subject} has the field`,
+        group.map(({ name }) => name.replace(/^`.+\./, "`")),
+        source === undefined ? "in the table above" : `above for ${source}`,
+      ),
+    ),
+  );
 }
 
 /** For each field name, its most frequent row, if that occurs at least `times` times. */
@@ -56,12 +76,14 @@ export function createTableWriter(headings: Row): TableWriter {
   return (link, subject, rows, isComplete = false) => {
     const own = new Map<string, Row>();
     const shared: { readonly source: string; readonly name: string }[] = [];
+    const repeats: Repeat[] = [];
     for (const row of rows) {
       const [name = ""] = row;
       const key = keyOf(withoutParents(row));
       const earlier = linksByRow.get(key) ?? linksByRow.get(keyOf(row));
       const similar = linksByMeaning.get(meaningKeyOf(withoutParents(row)));
-      if (own.has(key)) shared.push({ source: inSameTable, name: `${name} (see ${own.get(key)?.[0]})` });
+      const original = own.get(key)?.[0];
+      if (original !== undefined) repeats.push({ name, original });
       else if (earlier !== undefined && !isComplete) shared.push({ source: `under ${earlier}`, name });
       else if (similar !== undefined && !isComplete)
         shared.push({ source: `under ${similar}`, name: `${name} (${row[typeColumn]})` });
@@ -78,6 +100,9 @@ export function createTableWriter(headings: Row): TableWriter {
         source,
       ),
     );
-    return [markdownTable(headings, [...own.values()]), references.join("\n")];
+    return [
+      markdownTable(headings, [...own.values()]),
+      [...references, ...describeRepeats(subject, repeats)].join("\n"),
+    ];
   };
 }

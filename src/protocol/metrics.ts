@@ -227,7 +227,7 @@ const frontendFamilies = {
   },
   bazaar_connections_refused_total: {
     type: "counter",
-    help: "Client connections that were refused because of the limit.",
+    help: "Client connections that were refused because the front-end had too many open connections.",
   },
   bazaar_http_request_duration_seconds: {
     type: "histogram",

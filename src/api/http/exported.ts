@@ -13,7 +13,7 @@ import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
 
 const formatParameter = parameter(
-  "Exports the whole list as a file, instead of one page. This needs the scope `read`; for items, `stock` is enough too. An export of orders takes every filter of the list. An export of changes can be filtered only by `since` and `until`, and an export of items cannot be filtered.",
+  "Exports the whole list as a file, instead of one page. This needs the scope `read`. `GET /orders` applies all its filters to the export, and `GET /changes` only `since` and `until`. The export of `GET /items` cannot be filtered, and accepts the scope `stock` too.",
   oneOfWords("csv", "jsonl"),
 );
 

@@ -34,9 +34,10 @@ export interface DescribedMarket {
 const replyHeaderDescriptions = {
   "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
   "Bazaar-Position": "The log position of the state that the answer shows.",
-  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. Cached replies are equally up to date.",
+  "X-Cache":
+    "`hit`, `miss`, or `bypass` if the cache was not used. A cached reply is as up to date as an uncached one.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). After status 200 there is nothing to repeat, so the issued key expires within a second. A batch has status 200 even if some of its orders failed. If one of them got 503 or 504, the issued key stays valid, so that you can repeat the batch.",
+    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). An issued key expires within a second if there is nothing to repeat: the reply has status 200, and, for `POST /orders/batch`, no order in it got 503 or 504.",
   "Idempotent-Replayed":
     "It is `true` if the reply is the stored answer to an earlier attempt at this request. This can happen even if you sent the request only once, because the front-end retries too.",
   Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
@@ -223,7 +224,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. A movement's numbers are differences, not stock levels. To get the change in `onHand`, add up the movement's `displaced`, `quantity`, `held`, `committed` and `aside`.",
+          "Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, although its shelf has lost nothing. To make up for that, `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

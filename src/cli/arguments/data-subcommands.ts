@@ -96,8 +96,8 @@ export const dataSubcommands = {
       json,
     },
     notes: [
-      "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, the data directory may be empty.",
-      "`recover` needs room for one more database in the data directory, to count the orders of each choice.",
+      "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, it also works with an empty data directory.",
+      "`recover` needs room for one more database in the data directory, to count the orders that each way of recovering would keep.",
     ],
   }),
   restore: subcommand({

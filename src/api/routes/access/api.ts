@@ -100,7 +100,7 @@ const keyIdParameter: PathParameter<Position> = {
 
 const accessChangeCounter: WriteCounterDefinition = {
   name: "bazaar_access_changes_total",
-  help: "Answered requests to change keys or the access, by outcome.",
+  help: "Answered requests to change API keys or the market's access settings, by outcome.",
 };
 
 const adminRouteOptions = { allow: allowAdmins, since: accessSince } as const;
@@ -234,7 +234,7 @@ export const api = featureApi({
     bazaar_access: {
       type: "gauge",
       labels: ["kind"],
-      help: "1 for the kind of access that the front-end enforces, 0 for the others.",
+      help: "1 for the access setting (open, shop or private) that the front-end enforces, 0 for the others.",
     },
     bazaar_access_refusals_total: {
       type: "counter",

@@ -232,7 +232,7 @@ const routes: readonly Route<HoldLimits>[] = [
   }),
   route("POST /holds/:id/confirm", {
     summary:
-      "Turn a hold into an order, at the prices of the hold. Send the payment's id as `reference`. If the hold's lines were changed, `version` is required. If the buyer has already paid, send `ifExpired`, so that a late payment can still become an order.",
+      "Turn a hold into an order, at the prices of the hold. Send the payment's id as `reference`. If the hold's lines were changed, `version` is required. If you confirm after taking the payment, send `ifExpired: retake`, so that a hold which has expired meanwhile can still become an order.",
     allow: allowScopesOrOpenMarket("checkout"),
     parameter: holdIdPathParameter,
     isDirect: true,

@@ -71,7 +71,7 @@ const importSummarySchema = namedSchema(
             name: describe("The delivery's name, spelled as in its first import.", string),
             units: describe("The units that the delivery adds, or has added earlier.", integer),
             skippedUnits: describe(
-              "The units in the file that were not added. To add them, import them as a delivery with another name.",
+              "The units in skipped rows, such as rows of unknown items. To add them later, import only those rows under a new delivery name, because each name adds units only once.",
               integer,
             ),
           },

@@ -73,7 +73,7 @@ export const importOptions = {
     oneOfWords(...importJobs),
   ),
   answer: repeatedParameter(
-    "The `answer` of one of a problem's `choices`, such as `quantity=Ship Qty`. Repeat this parameter for each question about the file. It works only together with `job`.",
+    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `quantity=Ship Qty`. You can repeat this parameter, and must also send `job`.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
       const answers = parseAnswers(values as string[]);
       return typeof answers === "string" ? invalid(answers) : answers;
@@ -112,7 +112,7 @@ export const importOptions = {
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "Confirms that the named location is new, and not an existing one under another name. With `job=count`, name an existing location, to confirm that you counted items there that it has not stocked before.",
+    "Confirms that the named location is new, and not an existing one under another name. A count (`job=count`) cannot add locations. In a count, `newLocation=north` instead confirms that you found items at `north` that were not stocked there before.",
     textList,
   ),
   sameLocation: repeatedParameter(
@@ -124,7 +124,7 @@ export const importOptions = {
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Set this parameter to true to have such a count refused. A market that runs with `--import-surplus ask` always refuses it.",
+    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses such a count if this parameter is true, or if the market runs with `--import-surplus ask`.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),

@@ -166,7 +166,10 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     ),
     product: removableField("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(optionsField),
-    uses: removableField("Each unit that is sold also takes these units of other items.", componentsField),
+    uses: removableField(
+      "A bundle's components: the other items whose stock each sale of this item takes.",
+      componentsField,
+    ),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {

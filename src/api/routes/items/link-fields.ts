@@ -84,12 +84,15 @@ export const optionsField = field<Required<ProductRequest>["options"]>(
 );
 
 export const componentsField = describe(
-  "Each unit that is sold also takes these units of other items.",
+  "A bundle's components: the other items whose stock each sale of this item takes.",
   list(
     "items",
     objectWithItemReference("a use", {
       units: optional(
-        describe("How many units of that item each sold unit takes. Default: 1.", integerIn(1, quantityMax)),
+        describe(
+          "How many units of this component one unit of the bundle takes. Default: 1.",
+          integerIn(1, quantityMax),
+        ),
       ),
     }),
     usesPerItem,

@@ -72,7 +72,7 @@ export const itemReply = namedSchema(
       product: string,
       options: rawJsonSchema({ type: "object", additionalProperties: string }),
       productTerms: describe(
-        "The limits and sale dates that the product's variants share. If both the item and its product set a value, such as `maxPerOrder`, the item's field outside `productTerms` shows the stricter one.",
+        "The limits and sale dates that the product's variants share. The item's own fields show the stricter value: if you set `maxPerOrder` to 5 on the item and to 2 on its product, the item shows 2.",
         reply({}, saleTermsReplyFields),
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),

@@ -38,7 +38,7 @@ import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
 
 const sellOrderDocsNote =
-  "In a market that runs with `--guard-sells`, an order of type `sell` also needs the scope `stock`.";
+  "An order of type `sell` adds stock, so a market that runs with `--guard-sells` requires both scopes `checkout` and `stock` for it.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
@@ -134,7 +134,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. A market whose access is `open` shows orders to callers without a key. If a token in `BAZAAR_TOKEN` or `data/token` protects that market, those callers must send the secret to see the order's `customer` and `reference`. You can also send the secret in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. If the market's access is `open`, callers without a key can read orders. Once the operator has set a token in `BAZAAR_TOKEN` or `data/token`, they see an order's `customer` and `reference` only with its secret. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,

@@ -80,7 +80,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   },
   "side-not-allowed": {
     status: 422,
-    meaning: "The market takes no orders of this type.",
+    meaning: "The market does not take orders of this `type` (`buy` or `sell`).",
     isFinal: true,
     facts: { type: string },
     values: ({ side }) => ({ type: side }),

@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ if, for example, the mug that was reserved for Ben has left in Ada's parcel.",
+        "The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ after you have shipped another order from a location where its units were not reserved (docs/reference/shipping.md#ship-from-several-locations).",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),

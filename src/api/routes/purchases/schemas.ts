@@ -30,7 +30,8 @@ export const needReasons = [
 const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
 const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).";
-const amountMeaning = "The amount that is owed, missing or in doubt.";
+const amountMeaning =
+  "The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons).";
 const failedMinorMeaning =
   "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
@@ -39,10 +40,13 @@ const transferKeyMeaning =
 const outcomeFacts = {
   at: timestamp,
   current: describe(
-    "False if the purchase's payments or refunds have changed since this was recorded.",
+    "False if the purchase's payments or refunds have changed since the settlement or payout was recorded.",
     boolean,
   ),
-  failedMinor: describe(`${failedMinorMeaning} It is the total as of the time in \`at\`.`, integer),
+  failedMinor: describe(
+    "The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded.",
+    integer,
+  ),
 };
 
 export const paidField = describe(
@@ -102,7 +106,7 @@ export const purchaseReply = namedSchema(
       ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field.",
+        "The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field.",
         array(string),
       ),
       sharedWith: describe(
@@ -163,7 +167,7 @@ export const paymentBody = annotate(
       ),
       amountMinor: optional(
         describe(
-          "The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid.",
+          "The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid.",
           integerIn(0),
         ),
       ),

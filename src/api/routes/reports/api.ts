@@ -49,7 +49,9 @@ const paymentFields = {
   discountMinor: optionalAmount("Discounts, as a negative amount."),
   shippingMinor: optionalAmount("Charges for shipping."),
   feeMinor: optionalAmount("Fees."),
-  taxMinor: optionalAmount("Tax on top of the prices, before refunds."),
+  taxMinor: optionalAmount(
+    "Tax that was added to the prices, before refunds. It does not include `includedTaxMinor`.",
+  ),
   includedTaxMinor: optionalAmount("Tax that the prices contain, before refunds."),
   paidMinor: optionalAmount(
     "Payments for this period's orders. For an exchange, only the price difference counts.",
@@ -80,7 +82,7 @@ export const api = featureApi({
   routes: [
     route("GET /reports/sales", {
       summary:
-        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. A return or cancellation lowers the revenue of the day on which its order was placed. Payments and refunds count on the day on which they happened.",
+        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. Revenue and refunds are separate figures: if Monday's order is returned or cancelled on Friday, Monday's revenue falls, and the refund counts for Friday. Payments also count on the day on which they happened.",
       allow: allowOperators("read"),
       query: reportQuery,
       reply: data(namedSchema("SalesReport", salesReportSchema)),

@@ -102,7 +102,10 @@ const removalFields = {
     "Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed.",
     integer,
   ),
-  countIncomplete: describe("True if counting stopped early, so `dropped` may be too low.", boolean),
+  countIncomplete: describe(
+    "True if Bazaar could not count all of a removed webhook's undelivered changes, for example because there were too many. `dropped` may then be too low.",
+    boolean,
+  ),
 };
 export const webhookReply = namedSchema(
   "Webhook",

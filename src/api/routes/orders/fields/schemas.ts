@@ -148,16 +148,13 @@ const refundCommonFields = {
     integer,
   ),
   breakdown: refundBreakdownSchema,
-  reversedAt: describe("When the refund that `refundId` names was reversed or corrected.", timestamp),
+  reversedAt: describe("When this refund was reversed or corrected.", timestamp),
   owedMinor: describe(
-    "What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50.",
+    "What the shop owes the buyer because this refund was reversed. Suppose that Ada returns a mug, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50.",
     integer,
   ),
-  correctedBy: describe(
-    "If the refund `refundId` was corrected: the id of the refund that replaced it.",
-    integer,
-  ),
-  paidElsewhere: describe("True if refund `refundId` was paid without the payment provider.", boolean),
+  correctedBy: describe("If this refund was corrected: the id of the refund that replaced it.", integer),
+  paidElsewhere: describe("True if this refund was paid without the payment provider.", boolean),
 };
 
 const refundInFeedFields = {
@@ -198,7 +195,7 @@ const orderReturnSchema = namedSchema(
       ...returnDestinationFields,
       ...refundCommonFields,
       overpaidMinor: describe(
-        "How much this return refunded too much, because earlier refunds had already paid back part of the units' price. If the field is absent, its value is 0.",
+        "How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250. If the field is absent, its value is 0.",
         integer,
       ),
     },
@@ -257,10 +254,19 @@ export const orderOptionalFields = {
   ),
   refundId: describe("The id of the cancellation's refund.", integer),
   refundBreakdown: refundBreakdownSchema,
-  refundReversedAt: refundCommonFields.reversedAt,
-  refundOwedMinor: refundCommonFields.owedMinor,
-  refundCorrectedBy: refundCommonFields.correctedBy,
-  refundPaidElsewhere: refundCommonFields.paidElsewhere,
+  refundReversedAt: describe("When the cancellation's refund was reversed or corrected.", timestamp),
+  refundOwedMinor: describe(
+    "What the shop owes the buyer because the cancellation's refund was reversed, which left the buyer with neither the goods nor the money.",
+    integer,
+  ),
+  refundCorrectedBy: describe(
+    "If the cancellation's refund was corrected: the id of the refund that replaced it.",
+    integer,
+  ),
+  refundPaidElsewhere: describe(
+    "True if the cancellation's refund was paid without the payment provider.",
+    boolean,
+  ),
   paidElsewhereMinor: describe(
     "The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0.",
     integer,
@@ -270,7 +276,7 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field appears only once a refund has changed these amounts, and never on a cancelled order.",
+    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field is absent while no refund affects those units, in which case a return refunds what was paid for them. A cancelled order never has it.",
     array(integer),
   ),
   owedMinor: describe(
@@ -323,7 +329,7 @@ export const orderOptionalFields = {
     },
     {
       paidElsewhereMinor: describe(
-        "The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field, and its `differenceMinor` is then 0.",
+        "The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field. The feed then shows 0 in `exchange.differenceMinor`, so that your programs do not pay the difference again.",
         integer,
       ),
     },
@@ -356,7 +362,7 @@ export const orderEventSchemas = {
           string,
         ),
         providerReference: describe(
-          "The refund's reference, if the refund goes through the payment provider.",
+          "The `reference` that you sent with the refund, if the refund goes through the payment provider.",
           string,
         ),
       },
@@ -385,7 +391,7 @@ export const placedOrderReply = namedSchema(
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "Present only if the market has a token from `BAZAAR_TOKEN` or `data/token`. If its access is `open`, this secret lets a caller without a key see the order's `customer` and `reference`.",
+        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. It is present only if the operator has set a token in `BAZAAR_TOKEN` or `data/token`.",
         secret,
       ),
     },
@@ -403,20 +409,20 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). When you correct a refund, Bazaar also warns of each later refund that the mistake had pushed onto another part of the order, such as shipping.",
+      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). After a correction, Bazaar also warns of other refunds that now count for the wrong thing, such as shipping instead of a mug.",
       array(string),
     ),
     misallocated: describe(
-      "Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here.",
+      "In the reply to a correction: other refunds that now count for the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake).",
       array(
         reply(
           {
             refundId: describe(
-              "The id of a later refund that Bazaar took from another part of the order, such as shipping, because the refund that you have just corrected had used up the intended part. To move the later refund to the intended part, correct it too, with `reallocate: true`.",
+              "The listed refund's id. Correct that refund with `reallocate: true`, so that it counts for what you meant to refund.",
               integer,
             ),
             amountMinor: describe(
-              "How much of the later refund can now be moved to the part of the order for which you meant it. For example, you meant 2.50 for a mug, but a mistaken refund had used up the mug's price, so Bazaar took them from shipping. After you have corrected that mistake, the 2.50 can be moved.",
+              "How much of the listed refund `reallocate: true` would move, for example from the shipping to a mug.",
               integer,
             ),
           },

@@ -60,7 +60,7 @@ const refundBody = convert(
     ...partFields,
     reference: optional(
       describe(
-        "Your text for the refund, such as a dispute's id. A refund with a reference counts as paid outside the payment provider, unless you send `paidElsewhere: false`.",
+        "Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`.",
         text,
       ),
     ),
@@ -99,7 +99,7 @@ const correctionBody = convert(
     ),
     freedPaidElsewhere: optional(
       describe(
-        "If the wrong refund made a later return or cancellation refund too little, the correction adds a refund of the difference. True marks that refund as paid outside the payment provider. Default: false.",
+        "By default, a return or cancellation pays back only what has not been refunded yet. So if you lower an earlier refund, Bazaar may add an extra refund of what the buyer now lacks. True marks that extra refund as paid outside the payment provider. Default: false.",
         flag,
       ),
     ),

@@ -60,7 +60,8 @@ export const api = featureApi({
   refusals: {
     "return-ambiguous": {
       status: 409,
-      meaning: "The line has both shipped and unshipped units. Say in `fulfilled` which are returned.",
+      meaning:
+        "The line has both shipped and unshipped units. In your request's line, send `fulfilled: true` to return shipped units, or `false` for unshipped ones.",
       facts: { line: integer, fulfilled: integer, unfulfilled: integer },
       message: ({ line, fulfilled, unfulfilled }) =>
         `Line ${line} has ${fulfilled} shipped and ${unfulfilled} unshipped units. Set its "fulfilled" to true or false.`,
