@@ -53,7 +53,7 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description The limits and sale dates that the product's variants share. If both the item and its product set a value, such as `maxPerOrder`, the item's field outside `productTerms` shows the stricter one. */
+            /** @description The limits and sale dates that the product's variants share. The item's own fields show the stricter value: if you set `maxPerOrder` to 5 on the item and to 2 on its product, the item shows 2. */
             readonly productTerms?: {
                 /** @description A retired item cannot be ordered, and is missing from lists. */
                 readonly retired?: boolean;
@@ -119,18 +119,18 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description Each unit that is sold also takes these units of other items. */
+            /** @description A bundle's components: the other items whose stock each sale of this item takes. */
             readonly uses?: readonly ({
                 readonly name: string;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly id: number;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly sku: string;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             })[];
             /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
@@ -189,18 +189,18 @@ export interface components {
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description Each unit that is sold also takes these units of other items. `null` removes it. */
+            /** @description A bundle's components: the other items whose stock each sale of this item takes. `null` removes it. */
             readonly uses?: readonly ({
                 readonly name: string;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly id: number;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             } | {
                 readonly sku: string;
-                /** @description How many units of that item each sold unit takes. Default: 1. */
+                /** @description How many units of this component one unit of the bundle takes. Default: 1. */
                 readonly units?: number;
             })[] | null;
             /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
@@ -262,20 +262,20 @@ export interface components {
             readonly refundBreakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund that `refundId` names was reversed or corrected.
+             * @description When the cancellation's refund was reversed or corrected.
              */
             readonly refundReversedAt?: string;
-            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
+            /** @description What the shop owes the buyer because the cancellation's refund was reversed, which left the buyer with neither the goods nor the money. */
             readonly refundOwedMinor?: number;
-            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
+            /** @description If the cancellation's refund was corrected: the id of the refund that replaced it. */
             readonly refundCorrectedBy?: number;
-            /** @description True if refund `refundId` was paid without the payment provider. */
+            /** @description True if the cancellation's refund was paid without the payment provider. */
             readonly refundPaidElsewhere?: boolean;
             /** @description The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0. */
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field appears only once a refund has changed these amounts, and never on a cancelled order. */
+            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field is absent while no refund affects those units, in which case a return refunds what was paid for them. A cancelled order never has it. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price. */
             readonly owedMinor?: number;
@@ -307,7 +307,7 @@ export interface components {
                 readonly creditMinor: number;
                 /** @description What the buyer has to pay for the new order after the credit. A negative amount is to be refunded to the buyer. */
                 readonly differenceMinor: number;
-                /** @description The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field, and its `differenceMinor` is then 0. */
+                /** @description The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field. The feed then shows 0 in `exchange.differenceMinor`, so that your programs do not pay the difference again. */
                 readonly paidElsewhereMinor?: number;
             };
             /**
@@ -320,13 +320,13 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). When you correct a refund, Bazaar also warns of each later refund that the mistake had pushed onto another part of the order, such as shipping. */
+            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). After a correction, Bazaar also warns of other refunds that now count for the wrong thing, such as shipping instead of a mug. */
             readonly warnings?: readonly string[];
-            /** @description Suppose that you refund a line's whole price by mistake. Bazaar then takes a later refund for that line from other parts of the order, such as shipping. When you correct the mistake, the reply lists such later refunds here. */
+            /** @description In the reply to a correction: other refunds that now count for the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
-                /** @description The id of a later refund that Bazaar took from another part of the order, such as shipping, because the refund that you have just corrected had used up the intended part. To move the later refund to the intended part, correct it too, with `reallocate: true`. */
+                /** @description The listed refund's id. Correct that refund with `reallocate: true`, so that it counts for what you meant to refund. */
                 readonly refundId: number;
-                /** @description How much of the later refund can now be moved to the part of the order for which you meant it. For example, you meant 2.50 for a mug, but a mistaken refund had used up the mug's price, so Bazaar took them from shipping. After you have corrected that mistake, the 2.50 can be moved. */
+                /** @description How much of the listed refund `reallocate: true` would move, for example from the shipping to a mug. */
                 readonly amountMinor: number;
                 /** @description If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected. */
                 readonly exchangedFor?: number;
@@ -714,7 +714,7 @@ export interface components {
             readonly overlapEndsAt?: string;
             /** @description Only in the reply to removing the webhook: the number of changes that it had not delivered. You can still read them in the change feed. */
             readonly dropped?: number;
-            /** @description True if counting stopped early, so `dropped` may be too low. */
+            /** @description True if Bazaar could not count all of a removed webhook's undelivered changes, for example because there were too many. `dropped` may then be too low. */
             readonly countIncomplete?: boolean;
         };
         readonly Imported: {
@@ -763,7 +763,7 @@ export interface components {
                 readonly name: string;
                 /** @description The units that the delivery adds, or has added earlier. */
                 readonly units: number;
-                /** @description The units in the file that were not added. To add them, import them as a delivery with another name. */
+                /** @description The units in skipped rows, such as rows of unknown items. To add them later, import only those rows under a new delivery name, because each name adds units only once. */
                 readonly skippedUnits: number;
                 /** @description When an earlier request added this delivery. If the field is present, this request added nothing. */
                 readonly alreadyAddedAt?: string;
@@ -788,7 +788,7 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description A correction to the location's `onHand`, needed when units are reserved at one location but shipped from another. It is negative where the units left, and positive where they were reserved. A movement's numbers are differences, not stock levels. To get the change in `onHand`, add up the movement's `displaced`, `quantity`, `held`, `committed` and `aside`. */
+            /** @description Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, although its shelf has lost nothing. To make up for that, `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`. */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
@@ -871,7 +871,7 @@ export interface components {
             readonly paid: "provider" | "elsewhere" | "unpaid";
             /** @description The payment's id, if `paid` is `provider`. If you leave it out for an order that an exchange placed, that order takes the reference of the earlier order. */
             readonly reference?: string;
-            /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you have never stated one, the order counts as fully paid. */
+            /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
             readonly amountMinor?: number;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
@@ -911,7 +911,7 @@ export interface components {
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description The amount that is owed, missing or in doubt. */
+            /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
             readonly amountMinor: number;
             /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
@@ -1187,7 +1187,7 @@ export interface components {
                 readonly shippingMinor?: number;
                 /** @description Fees. */
                 readonly feeMinor?: number;
-                /** @description Tax on top of the prices, before refunds. */
+                /** @description Tax that was added to the prices, before refunds. It does not include `includedTaxMinor`. */
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
@@ -1232,7 +1232,7 @@ export interface components {
                 readonly shippingMinor?: number;
                 /** @description Fees. */
                 readonly feeMinor?: number;
-                /** @description Tax on top of the prices, before refunds. */
+                /** @description Tax that was added to the prices, before refunds. It does not include `includedTaxMinor`. */
                 readonly taxMinor?: number;
                 /** @description Tax that the prices contain, before refunds. */
                 readonly includedTaxMinor?: number;
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ if, for example, the mug that was reserved for Ben has left in Ada's parcel. */
+            /** @description The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ after you have shipped another order from a location where its units were not reserved (docs/reference/shipping.md#ship-from-several-locations). */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1390,7 +1390,7 @@ export interface components {
                 /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. */
                 readonly unpaidUnknown?: boolean;
             }[];
-            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. Ids that other purchases name are left out. Lists of purchases omit this field. */
+            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
             /** @description Up to 20 orders of other purchases that name one of this purchase's payments. The list includes orders that were lost when a backup was restored. */
             readonly sharedWith?: readonly number[];
@@ -1402,9 +1402,9 @@ export interface components {
             readonly settledByHand?: {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since this was recorded. */
+                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
                 readonly current: boolean;
-                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. It is the total as of the time in `at`. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
             };
             /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
@@ -1414,14 +1414,14 @@ export interface components {
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description The amount that is owed, missing or in doubt. */
+                /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since this was recorded. */
+                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
                 readonly current: boolean;
-                /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. It is the total as of the time in `at`. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
                 /**
                  * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
@@ -1440,7 +1440,7 @@ export interface components {
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description The amount that is owed, missing or in doubt. */
+                /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
                 readonly amountMinor: number;
             };
         };
@@ -1468,7 +1468,7 @@ export interface components {
             readonly paidElsewhere?: boolean;
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
-            /** @description If the wrong refund made a later return or cancellation refund too little, the correction adds a refund of the difference. True marks that refund as paid outside the payment provider. Default: false. */
+            /** @description By default, a return or cancellation pays back only what has not been refunded yet. So if you lower an earlier refund, Bazaar may add an extra refund of what the buyer now lacks. True marks that extra refund as paid outside the payment provider. Default: false. */
             readonly freedPaidElsewhere?: boolean;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
@@ -1585,7 +1585,7 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee";
             /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description Your text for the refund, such as a dispute's id. A refund with a reference counts as paid outside the payment provider, unless you send `paidElsewhere: false`. */
+            /** @description Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
@@ -1794,14 +1794,14 @@ export interface components {
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund that `refundId` names was reversed or corrected.
+             * @description When this refund was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
+            /** @description What the shop owes the buyer because this refund was reversed. Suppose that Ada returns a mug, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
             readonly owedMinor?: number;
-            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
+            /** @description If this refund was corrected: the id of the refund that replaced it. */
             readonly correctedBy?: number;
-            /** @description True if refund `refundId` was paid without the payment provider. */
+            /** @description True if this refund was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
         };
         readonly Fulfillment: {
@@ -1843,16 +1843,16 @@ export interface components {
             readonly breakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the refund that `refundId` names was reversed or corrected.
+             * @description When this refund was reversed or corrected.
              */
             readonly reversedAt?: string;
-            /** @description What the shop owes the buyer because the refund `refundId` was reversed. Suppose that Ada returns a mug or cancels its order, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
+            /** @description What the shop owes the buyer because this refund was reversed. Suppose that Ada returns a mug, and you reverse her refund of 12.50. She then has neither the mug nor the money, so you owe her 12.50. */
             readonly owedMinor?: number;
-            /** @description If the refund `refundId` was corrected: the id of the refund that replaced it. */
+            /** @description If this refund was corrected: the id of the refund that replaced it. */
             readonly correctedBy?: number;
-            /** @description True if refund `refundId` was paid without the payment provider. */
+            /** @description True if this refund was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
-            /** @description How much this return refunded too much, because earlier refunds had already paid back part of the units' price. If the field is absent, its value is 0. */
+            /** @description How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250. If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;
         };
         readonly Balance: {
