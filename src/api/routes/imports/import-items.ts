@@ -124,7 +124,7 @@ export const importOptions = {
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses such a count if this parameter is true, or if the market runs with `--import-surplus ask`.",
+    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses such a count if this parameter is true, if you send `job`, or if the market runs with `--import-surplus ask`.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),

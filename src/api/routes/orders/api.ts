@@ -134,7 +134,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. If the market's access is `open`, callers without a key can read orders. Once the operator has set a token in `BAZAAR_TOKEN` or `data/token`, they see an order's `customer` and `reference` only with its secret. You can also send the secret in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. If the market's access is `open`, callers without a key can read orders. If that market has a token in `BAZAAR_TOKEN` or `data/token`, they see an order's `customer` and `reference` only with its secret. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,

@@ -391,7 +391,7 @@ export const placedOrderReply = namedSchema(
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. It is present only if the operator has set a token in `BAZAAR_TOKEN` or `data/token`.",
+        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. It is present only if the market has a token in `BAZAAR_TOKEN` or `data/token`.",
         secret,
       ),
     },
