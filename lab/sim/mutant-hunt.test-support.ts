@@ -33,6 +33,9 @@ export interface HuntResult {
 /** The wall-clock time limit for one simulated run. It is needed because some deliberate bugs cause endless loops. */
 const historyLimitMs = 300_000;
 
+/** The runs without a mutant. They are deterministic, and the first few seeds catch most mutants. */
+const controlsByTasks = new Map<string, Promise<HuntResult>>();
+
 /**
  * Yields a task for each seed that can expose the mutant. It skips seeds that lack the scenario which the mutant needs,
  * and selects the external log engine if the mutant needs that.
@@ -83,7 +86,11 @@ export async function huntMutant(mutant: string | undefined, options: HuntOption
   const result = await findFailingSeed(tasksForMutant(search, mutant), mutant, search);
   if (mutant === undefined || result.caught === undefined) return result;
   const again = { ...options, from: result.caught.seed, seeds: 1, workers: 1 };
-  return confirmCatch(mutant, result, await findFailingSeed(tasksForMutant(again, mutant), undefined, again));
+  const tasks = [...tasksForMutant(again, mutant)];
+  const key = JSON.stringify(tasks);
+  const control = controlsByTasks.get(key) ?? findFailingSeed(tasks, undefined, again);
+  controlsByTasks.set(key, control);
+  return confirmCatch(mutant, result, await control);
 }
 
 /** Returns `result`, or throws if `control`, the run of its failing seed without the mutant, has failed too. */

@@ -20,7 +20,8 @@ function agedParts(version: string): Parts {
 export function evidenceParts(version: string): Parts {
   const ofProve = Object.entries(proveProgramsByGroup(tortureMinutes))
     .filter(([group]) => /^(torture|mutants-)/.test(group))
-    .map(([group, [command]]) => [group, command]);
+    // The part `simulator` already runs the code without a deliberate bug.
+    .map(([group, [command]]) => [group, group === "torture" ? command : `${command} --control 0`]);
   return {
     peers: "bench/run.ts --markdown docs/measurements.md",
     "long-sale": "bench/long-sale/run.ts --plot docs/plots/long-sale.svg",

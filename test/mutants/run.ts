@@ -10,6 +10,7 @@
  * Exits with 3 if the control fails or a bug is not caught. A seed that catches a bug is run again without it. If it
  * fails then too, this program stops with that error.
  */
+import { enableCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { type HuntOptions, type HuntResult, huntMutant } from "../../lab/sim/mutant-hunt.test-support.ts";
 import { mutantNamed, mutants } from "../../lab/sim/mutants.ts";
@@ -29,11 +30,15 @@ const { values } = parseArgs({
   },
 });
 
+// Each bug needs a new worker, which would otherwise compile all the sources again.
+enableCompileCache();
+
+const workers = Number(values.workers);
 const options: HuntOptions = {
   from: Number(values.from),
   seeds: Number(values.seeds),
   seconds: Number(values.seconds),
-  workers: Number(values.workers),
+  workers,
 };
 const [part = 1, parts = 1] = values.part.split("/").map(Number);
 const selectedMutants = values.only?.map(mutantNamed) ?? mutants.filter((_, i) => i % parts === part - 1);
@@ -81,15 +86,22 @@ if (!values.json) {
   console.log(heads.join("  "));
 }
 const mutantResults: MutantResult[] = [];
-for (const { name, rule, file } of selectedMutants) {
-  const inCluster = file.startsWith("replication/raft/")
-    ? await findMutantInClusterSimulation(name, options.from, Number(values.histories))
-    : undefined;
-  const found = inCluster?.caught === undefined ? await huntMutant(name, options) : inCluster;
-  const row: MutantResult = { mutant: name, rule, ...found };
-  mutantResults.push(row);
-  if (!values.json) console.log(formatRow(row));
+// Most bugs are caught within a few seeds, which cost less than a worker's start. So each worker takes a bug of its own.
+const laneCount = Math.min(workers, selectedMutants.length);
+const laneOptions: HuntOptions = { ...options, workers: Math.floor(workers / laneCount) };
+const waiting = selectedMutants.values();
+async function huntInLane(): Promise<void> {
+  for (const { name, rule, file } of waiting) {
+    const inCluster = file.startsWith("replication/raft/")
+      ? await findMutantInClusterSimulation(name, options.from, Number(values.histories))
+      : undefined;
+    const found = inCluster?.caught === undefined ? await huntMutant(name, laneOptions) : inCluster;
+    const row: MutantResult = { mutant: name, rule, ...found };
+    mutantResults.push(row);
+    if (!values.json) console.log(formatRow(row));
+  }
 }
+await Promise.all(Array.from({ length: laneCount }, huntInLane));
 const seedsNeeded = mutantResults.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
 const medianSeeds = median(seedsNeeded);
 if (values.json)
