@@ -65,7 +65,7 @@ export interface RunPayoutsOptions {
   };
   /** The log position after which the program begins, at its first run and after a restore. The default is 0. */
   readonly start?: number;
-  /** The pause before unfinished payouts are tried again. The default is a minute. */
+  /** The longest pause before unfinished payouts are tried again. The default is a minute. */
   readonly retryMs?: number;
   /** Ends the call after the current purchase. The call then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;

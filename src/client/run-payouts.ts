@@ -20,6 +20,12 @@ interface Market {
   purchasesInNeed(filter: PurchaseFilter): Promise<PurchasesPage>;
 }
 
+/**
+ * The pause doubles from this up to `retryMs`. It starts short, because a payout also throws when another program is
+ * paying the same purchase, and that ends within moments.
+ */
+const firstRetryMs = 1_000;
+
 /** The order whose money a change concerns. A changed payment is followed by a refund of 0, so it needs no case. */
 function orderToCompare(change: Change): number | undefined {
   switch (change.kind) {
@@ -70,9 +76,14 @@ export async function runPayouts(
   { position, start = 0, retryMs = 60_000, signal, onPayout, onError = logError }: RunPayoutsOptions,
 ): Promise<never> {
   let after = (await position.read()) || `${start}`;
-  let retryAtMs = 0;
+  let [retryAtMs, pauseMs] = [0, retryMs];
   /** The orders whose payout threw, oldest first, each with the position from which it was found. One entry per order. */
   const waiting = new Map<number, string>();
+
+  function retryAfter(ms: number): void {
+    pauseMs = Math.min(ms, retryMs);
+    retryAtMs = performance.now() + pauseMs;
+  }
 
   async function pay(order: number): Promise<void> {
     api.sender.checkOpen(signal);
@@ -84,6 +95,8 @@ export async function runPayouts(
       api.sender.checkOpen(signal);
       // A key that lacks a scope would fail for every purchase.
       if (hasStatus(error, 403)) throw error;
+      // Further failures keep the pause, so that a provider's outage does not multiply the requests.
+      if (waiting.size === 0) retryAfter(firstRetryMs);
       if (!waiting.has(order)) waiting.set(order, after);
       onError(error, order);
     }
@@ -96,7 +109,7 @@ export async function runPayouts(
       for await (const orders of unfinishedTransfers(market))
         if (orders[0] !== undefined && !orders.some((order) => retried.has(order))) await pay(orders[0]);
     } finally {
-      retryAtMs = performance.now() + retryMs;
+      retryAfter(waiting.size > 0 ? 2 * pauseMs : retryMs);
     }
   }
 

@@ -140,6 +140,42 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
   await fc.assert(property, { numRuns: byDepth(3, 6, 100), seed: testSeed });
 });
 
+test("a payout that overlaps another program's is retried soon, and then at doubling intervals", async (t) => {
+  const { buy, start, market, provider, errors, disk } = await openShop(t);
+  const [order, other] = [await buy(), await buy()];
+  await order.refund(10);
+  // This program pauses after Stripe has paid, and before it releases its key.
+  const overlapping = stepwise((pause) => {
+    const refund: typeof provider.refund = (...request) => provider.refund(...request).finally(pause);
+    return market.payOut(order.number, { ...provider, refund }, { record: true });
+  });
+  await overlapping();
+  await order.refund(5);
+  let nowMs = Math.ceil(performance.now());
+  t.mock.method(performance, "now", () => nowMs);
+  const step = start({ retryMs: 10_000 });
+  await step();
+  const retriedAfter = async (ms: number): Promise<boolean> => {
+    const before = errors.length;
+    nowMs += ms;
+    // A new change keeps the program from waiting for the feed.
+    await other.refund(1);
+    await step();
+    return errors.length > before;
+  };
+  for (const pauseMs of [2_000, 4_000, 8_000, 10_000, 10_000])
+    assert.deepEqual(
+      [await retriedAfter(pauseMs - 1), await retriedAfter(1)],
+      [false, true],
+      `${pauseMs} ms`,
+    );
+  const held = Number(disk.position);
+  while (await overlapping());
+  assert.equal(await retriedAfter(10_000), false);
+  assert.ok(Number(disk.position) > held);
+  await order.shows([10, 5]);
+});
+
 test("a refused refund that has grown waits until Stripe forgets its key", async (t) => {
   const { buy, start, standIn } = await openShop(t);
   const [{ session, refund, shows }, step] = [await buy(), start()];
