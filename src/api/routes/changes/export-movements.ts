@@ -68,12 +68,15 @@ export async function* exportMovements(
   }
 }
 
-/** Yields the movements in pages. One import can move thousands of items, and formatting them at once would delay orders. */
+/** Yields the movements in pages. One import can move thousands of items, and even listing them at once would delay orders. */
 async function* readMovements(reads: TableReads, period: Period) {
   for await (const rows of reads.changes(period)) {
-    const moved = rows.flatMap(toMovementRows);
-    do yield moved.splice(0, exportLimits.rowsPerPage);
-    while (moved.length > 0);
+    const moved: ReturnType<typeof toMovementRows> = [];
+    for (const movement of rows.values().flatMap(toMovementRows)) {
+      moved.push(movement);
+      if (moved.length === exportLimits.rowsPerPage) yield moved.splice(0);
+    }
+    yield moved;
   }
 }
 

@@ -3,6 +3,7 @@
  * with a payment provider's statement, or to add up taxes.
  */
 
+import { setImmediate } from "node:timers/promises";
 import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../../../market/money/refund-breakdown.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
+import { exportLimits } from "../../../http/request/limits.ts";
 import type { Cell, CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";
@@ -216,12 +218,13 @@ export async function* exportPayments(
     const credited = await findCreditedOrders(reads, orders);
     const placed = orders.filter(({ order }) => isInPeriod(conditions, order.at));
     const unpaid = await readUnpaid(reads, table.lastHeadings?.includes("unpaid") ? placed : []);
-    yield orders
-      .flatMap((state) =>
-        [...paymentsAndRefunds(state, credited, unpaid.get(state.order.number) ?? 0)]
-          .filter(({ at }) => isInPeriod(conditions, at))
-          .flatMap((payment) => rows(state, payment)),
-      )
-      .join("");
+    const lines: string[] = [];
+    for (const state of orders)
+      for (const payment of paymentsAndRefunds(state, credited, unpaid.get(state.order.number) ?? 0)) {
+        if (isInPeriod(conditions, payment.at)) lines.push(...rows(state, payment));
+        // One order can have 25,000 rows of taxes, and formatting them at once would delay other requests.
+        if (lines.length >= exportLimits.rowsPerPage) yield setImmediate(lines.splice(0).join(""));
+      }
+    yield lines.join("");
   }
 }
