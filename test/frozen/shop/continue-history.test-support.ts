@@ -18,7 +18,7 @@ import { itemId, type OrderNumber, orderNumber, position } from "../../../src/li
 import { revisionsOf } from "../../../src/market/changes/order-revision.ts";
 import { rowsOf } from "../../../src/market/state/market.ts";
 import { drawOrders, drawPurchase, prices } from "./draw-orders.test-support.ts";
-import { drawPayments } from "./draw-payments.test-support.ts";
+import { drawPayments, payLater } from "./draw-payments.test-support.ts";
 import { HistoryWriter } from "./history-writer.test-support.ts";
 
 const byName = (name: string) => ({ kind: "name", name }) as const;
@@ -462,7 +462,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
   manageItems(shop);
   checkOut(shop);
   abandonCarts(shop);
-  drawOrders(shop, { 9: 15, 10: 30, 13: 20 }[latestRules] ?? 70);
+  drawOrders(shop, { 9: 15, 10: 30, 13: 20, 14: 10 }[latestRules] ?? 70);
   sellOut(shop);
   endSeason(shop);
   sellDownload(shop);
@@ -475,6 +475,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
     eraseGuest(shop);
     failDeliveries(shop);
   }
+  if (shop.rules >= 14) payLater(shop);
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);

@@ -1,20 +1,25 @@
 /** Draws purchases that were paid through a provider, and what staff and payout programs later say about their money. */
 import { named } from "../../../src/app/fixture.test-support.ts";
 import { present } from "../../../src/lib/assert.ts";
-import { type OrderNumber, orderNumber } from "../../../src/lib/units.ts";
+import { type OrderNumber, orderNumber, position } from "../../../src/lib/units.ts";
 import { revisionsOf } from "../../../src/market/changes/order-revision.ts";
 import { referenceDigest } from "../../../src/market/money/order-payment.ts";
 import { linkedOrders, purchaseVersion } from "../../../src/market/money/purchase.ts";
+import { prices } from "./draw-orders.test-support.ts";
 import type { HistoryWriter } from "./history-writer.test-support.ts";
 
 type Step = (shop: HistoryWriter, order: OrderNumber) => unknown;
 
-/** Names the order's purchase as a front-end does. Some callers saw an outdated version. */
-function namePurchase(shop: HistoryWriter, order: OrderNumber) {
+function ordersOfPurchase(shop: HistoryWriter, order: OrderNumber): readonly OrderNumber[] {
   const linked = new Set([order]);
   for (const number of linked)
     for (const other of linkedOrders(shop.order(number))) if (shop.orders.includes(other)) linked.add(other);
-  const purchase = [...linked].sort((a, b) => a - b);
+  return [...linked].sort((a, b) => a - b);
+}
+
+/** Names the order's purchase as a front-end does. Some callers saw an outdated version. */
+function namePurchase(shop: HistoryWriter, order: OrderNumber) {
+  const purchase = ordersOfPurchase(shop, order);
   const version = purchaseVersion(purchase.map((number) => shop.order(number)));
   return { order, purchase, purchaseVersion: shop.oneIn(10) ? version - 1 : version };
 }
@@ -109,5 +114,58 @@ export function drawPayments(shop: HistoryWriter, count: number): void {
     shop.pick([refund, exchange])(shop, present(shop.orders.at(-1), "an order"));
     for (let step = 0; step < 8; step++)
       shop.pick(steps)(shop, shop.pick(shop.oneIn(5) ? shop.orders : shop.orders.slice(-3)));
+  }
+}
+
+/**
+ * Places unpaid orders, takes goods back or exchanges them, and then records payments that state their amounts.
+ * Each series of payments has its own orders, so that the recorded views show its result.
+ */
+export function payLater(shop: HistoryWriter): void {
+  const newest = (): OrderNumber => present(shop.orders.at(-1), "an order");
+  const cash = (amountMinor: number) => ({ paid: "elsewhere", amountMinor }) as const;
+  const returned = { lines: [{ line: 0, quantity: 1 }], restock: true };
+
+  for (const isExchange of [false, true]) {
+    const chargedMinor = isExchange ? prices.Wine - prices.Oil : 4 * prices.Oil;
+    const id = `later-${shop.entries.length}`;
+    const card = { paid: "provider", reference: id } as const;
+    const carried = {
+      paid: "provider",
+      digest: referenceDigest(`${id}-erased`),
+      by: { carriedFrom: position(90_000) },
+    } as const;
+    for (const payments of [
+      [],
+      [cash(0)],
+      [cash(500), cash(500), cash(3 * prices.Oil)],
+      [cash(chargedMinor + 1), cash(chargedMinor)],
+      [cash(500), { paid: "unpaid" }, { paid: "elsewhere" }],
+      [{ ...card, amountMinor: 700 }, card, { ...card, reference: `${id}-corrected` }],
+      [{ ...carried, amountMinor: 700 }],
+    ] as const) {
+      shop.send({
+        kind: "place",
+        side: "buy",
+        shape: "single",
+        lines: [named("Oil", 4)],
+        customer: isExchange ? "Bob" : "Ann",
+      });
+      const ofNewest = () => ({ order: newest(), purchase: ordersOfPurchase(shop, newest()), sharers: [] });
+      if (isExchange) {
+        shop.send({ kind: "set-payment", ...ofNewest(), ...cash(4 * prices.Oil) });
+        shop.send({
+          kind: "exchange",
+          order: newest(),
+          returned,
+          shape: "single",
+          lines: [named("Wine", 1)],
+        });
+      }
+      shop.send({ kind: "set-payment", ...ofNewest(), paid: "unpaid" });
+      if (!isExchange) shop.send({ kind: "return-units", order: newest(), ...returned });
+      for (const payment of payments) shop.send({ kind: "set-payment", ...ofNewest(), ...payment });
+      refund(shop, newest());
+    }
   }
 }
