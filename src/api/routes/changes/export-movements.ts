@@ -72,10 +72,11 @@ export async function* exportMovements(
 async function* readMovements(reads: TableReads, period: Period) {
   for await (const rows of reads.changes(period)) {
     const moved: ReturnType<typeof toMovementRows> = [];
-    for (const movement of rows.values().flatMap(toMovementRows)) {
-      moved.push(movement);
-      if (moved.length === exportLimits.rowsPerPage) yield moved.splice(0);
-    }
+    for (const row of rows)
+      for (const movement of toMovementRows(row)) {
+        moved.push(movement);
+        if (moved.length === exportLimits.rowsPerPage) yield moved.splice(0);
+      }
     yield moved;
   }
 }
