@@ -7,11 +7,10 @@
  * the current sources, so that a checkout never runs an outdated bundle.
  */
 import { hash } from "node:crypto";
-import { appendFileSync, copyFileSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { root } from "./check.ts";
-import { importedChunks, withoutRedundantImports } from "./chunk-imports.ts";
 
 const replicaThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"];
 const frontendThreads = [
@@ -123,17 +122,6 @@ function generatePreloadCode(parts: readonly string[]): string {
   return `setTimeout(() => { ${imports.join(" ")} }, ${preloadDelayMs}).unref();\n`;
 }
 
-/** Call it after all programs are bundled, because several of them can write the same chunk. */
-function removeRedundantImports(directory: string): void {
-  const read = (name: string): string => readFileSync(join(directory, name), "utf8");
-  const names = globSync("*.js", { cwd: directory });
-  const imports = new Map(names.map((name) => [name, importedChunks(read(name))]));
-  for (const name of names) {
-    const code = withoutRedundantImports(read(name), (chunk) => imports.get(chunk) ?? []);
-    writeFileSync(join(directory, name), code);
-  }
-}
-
 const buildStartMs = Date.now();
 
 /**
@@ -161,6 +149,3 @@ await Promise.all(
   }),
 );
 for (const document of runtimeAssets) copyFileSync(join(root, document), join(directory, basename(document)));
-removeRedundantImports(directory);
-// For each import, Node parses the `exports` of the nearest package.json again. This one has none.
-writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module" }));

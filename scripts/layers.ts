@@ -206,7 +206,6 @@ export async function checkLayers(root: string): Promise<readonly string[]> {
     baseDir: root,
     parser: "swc",
     doNotFollow: { path: "node_modules" },
-    enhancedResolveOptions: { exportsFields: ["exports"], conditionNames: ["node", "import", "default"] },
     validate: true,
     skipAnalysisNotInRules: true,
     ruleSet: { forbidden: [{ from: {}, to: { circular: true } }] },

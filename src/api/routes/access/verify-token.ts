@@ -1,7 +1,5 @@
 /** Checks the signature and the times of a buyer's token. This module is loaded on first use. */
-// The main entry point of jose would load all its modules, in every front-end.
-import * as errors from "jose/errors";
-import { jwtVerify } from "jose/jwt/verify";
+import { errors, jwtVerify } from "jose";
 
 /** How many seconds the shop's clock may be ahead of this machine's when it sets a token's not-before time (`nbf`). */
 const clockToleranceSeconds = 60;
