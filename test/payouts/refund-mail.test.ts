@@ -36,7 +36,10 @@ async function openShop(t: TestContext) {
         await Promise.all([payload, payload].map((text) => mailRefund(stripe, JSON.parse(text))));
       assert.deepEqual(
         printed.splice(0),
-        amounts.map((amount) => `Mail for payment ${session.payment}: we have refunded ${amount}.`),
+        amounts.map(
+          (amount) =>
+            `Mail to ${session.id}@example.com for payment ${session.payment}: we have refunded ${amount}.`,
+        ),
       );
     },
   };

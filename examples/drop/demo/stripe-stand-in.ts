@@ -118,7 +118,11 @@ export class StripeStandIn {
         return this.#createSession(form);
       case "GET /v1/checkout/sessions":
         return listReply(
-          all.filter(({ state }) => state === form.get("status")).map((one) => toStripeSession(one)),
+          all
+            .filter(
+              ({ state, payment }) => state === form.get("status") || payment === form.get("payment_intent"),
+            )
+            .map((one) => toStripeSession(one)),
         );
       case "GET /v1/refunds/":
         return objectOrNotFound(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
