@@ -11,6 +11,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
 import { embeddedSite } from "./embedded-site.ts";
+import { runForkHistory } from "./fork-history.ts";
 import { runHistory } from "./history.ts";
 import { runUndoHistory } from "./undo-history.ts";
 import { OperatorWorld } from "./world.ts";
@@ -48,3 +49,7 @@ for (const seed of newSeeds.slice(0, 20))
       ["snapshot"],
       ["test-copy"],
     ]));
+
+for (const seed of newSeeds.slice(0, 20))
+  test(`a restore of one of three timelines keeps or lists every order, shipment and refund (seed ${seed})`, (t) =>
+    runForkHistory(temporaryDirectory(t), seed));

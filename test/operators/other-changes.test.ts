@@ -2,8 +2,12 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { testSeed } from "../../scripts/test-seed.ts";
 import { named } from "../../src/app/fixture.test-support.ts";
 import { present } from "../../src/lib/assert.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../src/lib/random.ts";
+import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { listHistoriesAt } from "../../src/storage/archive/reading/find-market.ts";
 import {
   acknowledgeWarnings,
@@ -12,10 +16,16 @@ import {
   readUnacknowledgedWarnings,
 } from "../../src/storage/archive/shipping/local-notes.ts";
 import { temporaryDirectory } from "../processes/market.test-support.ts";
-import { BoxOffice } from "./box-office.ts";
+import { BoxOffice, nextDistinctTimeMs } from "./box-office.ts";
 import { request, unrevokedKeys } from "./clients.ts";
-import { findStartupRefusal, runRecover } from "./commands.ts";
+import { findStartupRefusal, runArchiveComparison, runRecover, runRestore } from "./commands.ts";
 import { OperatorWorld } from "./world.ts";
+
+/** Reads the notes from which `up`, `status` and `doctor` warn. */
+async function hasWarning(data: string): Promise<boolean> {
+  const warnings = await readUnacknowledgedWarnings(openArchiveNotes(data));
+  return [...warnings.values()].some(({ title }) => title === "has changes that this market lacks");
+}
 
 async function setUp(t: TestContext, kind: "copy" | "restore" = "copy") {
   const world = new OperatorWorld(temporaryDirectory(t));
@@ -43,13 +53,15 @@ async function setUp(t: TestContext, kind: "copy" | "restore" = "copy") {
   };
   const startWarns = async (data = market.path): Promise<boolean> => {
     assert.equal(await findStartupRefusal(data, world.archive), undefined);
-    const warnings = await readUnacknowledgedWarnings(openArchiveNotes(data));
-    return [...warnings.values()].some(({ title }) => title === "has changes that this market lacks");
+    return await hasWarning(data);
   };
   const choose = async (action: string): Promise<string | undefined> => {
     const { text, choices, otherChoices = [], choose } = await runRecover(market.path, world.archive);
     assert.deepEqual(choices, []);
-    assert.match(text, /has changes that this market lacks: .*\d key-/);
+    assert.match(
+      text,
+      /has changes that this market lacks: (.*\d key-|requests that the feed does not show)/,
+    );
     return await choose(
       present(
         otherChoices.find((each) => each.action === action),
@@ -76,27 +88,59 @@ for (const kind of ["copy", "restore"] as const)
     assert.match(`${await findStartupRefusal(market.path, world.archive)}`, /has sales that the market/);
   });
 
-for (const decision of ["continue", "acknowledge"])
-  test(`hosts that lose their notes at each start warn until the operator's ${decision}`, async (t) => {
-    const { world, market, replaceKey, fork, startWarns, choose } = await setUp(t);
-    const notes = openArchiveNotes(market.path);
+for (let seed = testSeed; seed < testSeed + byDepth(2, 2, 12); seed++)
+  test(`new hosts and restored markets warn of other changes until the operator chooses (seed ${seed})`, async (t) => {
+    const random = seededRandom(seed);
+    const { world, market, other, replaceKey, fork, startWarns, choose } = await setUp(t);
     const replaceHost = async (): Promise<void> => {
       await world.run(market, ["idle", "archive"]);
       await deleteArchiveNotes(market.path);
     };
-    await replaceKey();
+    const findLocation = async (): Promise<string> => {
+      const histories = await listHistoriesAt(world.archive, readMarketOrigin(market.path).cluster);
+      const [longest] = histories.toSorted((a, b) => (b.timeline?.end ?? 0) - (a.timeline?.end ?? 0));
+      return present(longest, "the market's history").location;
+    };
+    const restore = async (): Promise<void> => {
+      const { path } = world.addEmptyDirectory();
+      await runRestore(await findLocation(), path, random() < 0.5 ? await nextDistinctTimeMs() : undefined);
+      Object.assign(market, { path });
+      await runArchiveComparison(path, world.archive);
+      assert.ok(await hasWarning(path), "a comparison that cannot read the database warns too");
+      await replaceHost();
+    };
+
+    if (random() < 0.5) await replaceKey();
+    else {
+      const office = await BoxOffice.open(other.path);
+      await office.commit(request("add-webhook", { url: "https://unseen-in-the-feed.example/" }));
+      await office.close();
+      await world.run(other, ["archive"]);
+    }
     assert.equal(await startWarns(), true);
     await fork();
     await replaceHost();
     assert.equal(await startWarns(), true);
-    if (decision === "continue") await replaceHost().then(() => choose(decision));
+    const own = await findLocation();
+    const { choices, text } = await runRecover(world.addEmptyDirectory().path, world.archive);
+    const alone = choices.find(({ source, served }) => source === own && served === undefined);
+    assert.equal(alone?.ignores?.length, 1, `after a lost disk, the choice names the copy:\n${text}`);
+    // Every other history has no restore, so that the decision is also made in the forked folder.
+    for (let restores = (seed % 2) * integerBetween(random, 1, 2); restores > 0; restores--) {
+      await restore();
+      assert.equal(await startWarns(), true);
+    }
+    if (random() < 0.5) await replaceHost().then(() => choose("continue"));
     else
       assert.match(
-        `${(await acknowledgeWarnings(notes))[0]?.advice}`,
+        `${(await acknowledgeWarnings(openArchiveNotes(market.path)))[0]?.advice}`,
         /recover.*skip that if .* test copy's, or has been removed/s,
       );
     await replaceHost();
     assert.equal(await startWarns(), false);
+    const { path } = world.addEmptyDirectory();
+    await runRestore(await findLocation(), path);
+    assert.equal(await startWarns(path), false, "a restore keeps the decision");
   });
 
 for (const action of ["restore-archive", "restore-log"])

@@ -201,7 +201,7 @@ test("a restore warns of another timeline whose end is damaged", async (t) => {
   const recorded = { ...output, say: (line: string) => said.push(line) };
   const path = join(location, shop.origin.cluster, markOfShop(shop));
   await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
-  assert.match(`${said}`, /its last shipments and refunds are unknown/);
+  assert.match(`${said}`, /its last orders, shipments and refunds are unknown/);
 });
 
 test("a restore does not load the state of an idle copy's timeline", async (t) => {

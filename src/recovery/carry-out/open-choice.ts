@@ -11,6 +11,7 @@ import { type NamedHistory, readArchivedOrigin } from "../../storage/archive/rea
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import { refuseUnreadable, type ServedHistory } from "../carry-over/given-up-history.ts";
 import { type Choice, isLocal, sourceOf } from "../plan/plan.ts";
+import { listUncarriedSources } from "../plan/uncarried-sources.ts";
 import type { RestoreOutput } from "../sources/restore-progress.ts";
 import type { Survey } from "../survey/survey.ts";
 import { openLocalSource, withTrimmedEntries, writeAsArchive, writeAsBackup } from "./local-source.ts";
@@ -67,7 +68,12 @@ export async function openChoice(
       : chosen;
     const flags = { data: directory, until, undo: start.undo ?? [], isTemporary: isLocal(chosen) };
     const servedEarlier = await openServedEarlier(choice, survey, output);
-    const source = await openSource(path, { ...flags, served, servedEarlier }, output);
+    // A restore looks for other histories beside its source, and would find none beside a temporary archive.
+    const unread = served && isLocal(chosen) ? listUncarriedSources(choice, facts, ["orders", "others"]) : [];
+    const forked: NamedHistory[] = [];
+    for (const { id, location } of facts.histories)
+      if (unread.includes(location)) forked.push({ ...(await findArchivedMarket(location)), id, location });
+    const source = await openSource(path, { ...flags, served, servedEarlier, forked }, output);
     return {
       ...source,
       isForked: mayReuseNumbers(choice, survey) || (source.isForked === true && !served),

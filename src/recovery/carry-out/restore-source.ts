@@ -58,7 +58,7 @@ export interface RestoreSource {
   close?(): Promise<void>;
 }
 
-type SourceFlags = Pick<ArchiveRestoreOptions, "served" | "servedEarlier" | "isTemporary"> & {
+type SourceFlags = Pick<ArchiveRestoreOptions, "served" | "servedEarlier" | "isTemporary" | "forked"> & {
   readonly data: string;
   readonly until: string | undefined;
   readonly check?: boolean;
@@ -103,7 +103,7 @@ const newFullCopyAdvice =
 
 async function openArchiveSource(
   location: string,
-  { until, data, check, undo = [], served, servedEarlier, isTemporary }: SourceFlags,
+  { until, data, check, undo = [], served, servedEarlier, isTemporary, forked = [] }: SourceFlags,
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
@@ -190,18 +190,12 @@ async function openArchiveSource(
         dropped = files.finish(restore.scratch, shared);
       };
       const accepted = await readAcceptedLosses(archive.objects);
-      const { related, forked } = await findRelatedHistories(
-        location,
-        origin,
-        accepted,
-        warn,
-        served?.archived?.id,
-      );
+      const beside = await findRelatedHistories(location, origin, accepted, warn, served?.archived?.id);
       const filled = await fillFromArchive(
         {
           ...restore,
-          related: related.map(track),
-          forked: forked.map(track),
+          related: beside.related.map(track),
+          forked: [...forked, ...beside.forked].map(track),
           accepted,
           dropped: files,
           onNewest,

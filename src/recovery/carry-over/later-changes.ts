@@ -61,9 +61,18 @@ export interface UncarriedChange {
     | "written-off-elsewhere"
     | "not-undone"
     | "possible-duplicate"
-    | "other-timeline";
-  /** The location of the history that has the change, if that is a timeline of a forked folder. */
+    | "other-timeline"
+    | "dropped"
+    | "dropped-shipped";
+  /** The location of the history that has the change, if that history was only compared (forked-folders.ts). */
   readonly history?: string;
+  /** Set if the restored market lacks the order. It has no customer or payment reference, because no erasure reaches it. */
+  readonly dropped?: {
+    readonly placedAt: string;
+    readonly totalMinor: number;
+    readonly refundedMinor: number;
+    readonly lines: readonly { readonly name: string; readonly quantity: number; readonly shipped: number }[];
+  };
 }
 
 export const originalPosition = (row: ChangeRow): Position => positionBeforeRestore(row) ?? row.position;

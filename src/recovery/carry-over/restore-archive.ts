@@ -16,9 +16,8 @@ import {
   maxPerKey,
   rangesContain,
 } from "../../storage/archive/reading/position-ranges.ts";
-import type { NamedHistory, RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
+import type { RelatedHistory } from "../../storage/archive/reading/related-histories.ts";
 import {
-  type ArchivedMarket,
   findIntactCopy,
   type IntactCopy,
   type ReplayedMarket,
@@ -31,15 +30,13 @@ import { refuseShippedRequests } from "./carried-requests.ts";
 import { type CarryOverSummary, carryOverChanges, summarizeCarryOver } from "./carry.ts";
 import { keepPaymentsShared } from "./dropped-payments.ts";
 import { repeatErasures } from "./erasures.ts";
-import { addChangesOfForkedFolders } from "./forked-folders.ts";
+import { type ComparedHistories, compareForkedHistories } from "./forked-folders.ts";
 import {
   type GivenUpHistory,
-  type HistoryReadOptions,
   type Protections,
   readEarlierHistory,
   readRelatedHistory,
   readServedHistory,
-  type ServedHistory,
 } from "./given-up-history.ts";
 import { mergeAccessCommands } from "./merge-access.ts";
 import { applyProtectingCommands, applyRestoreCommand, applyRestoreCommands } from "./protecting-commands.ts";
@@ -48,14 +45,10 @@ import { type WriteOffResult, writeOffParcels } from "./write-off-parcels.ts";
 
 export const untilNewest = Number.POSITIVE_INFINITY;
 
-export interface ArchiveRestoreOptions extends HistoryReadOptions {
-  readonly archive: ArchivedMarket;
+export interface ArchiveRestoreOptions extends ComparedHistories {
   /** The time to restore to, in Unix milliseconds, or `untilNewest`. */
   readonly untilMs: number;
   readonly related?: readonly RelatedHistory[];
-  /** The related histories in forked folders, whose changes are only compared (forked-folders.ts). */
-  readonly forked?: readonly NamedHistory[];
-  readonly served?: ServedHistory | undefined;
   /** Whether `archive` was made only for this restore, so that its end says nothing about the market's archive. */
   readonly isTemporary?: boolean | undefined;
   /**
@@ -145,7 +138,8 @@ export async function fillFromArchive(
     ...access,
     ...histories.flatMap((history) => history.commands),
   ];
-  const due = withoutKnownChanges(histories, copy.backup.origin.restorations, moment.market.position);
+  const { restorations } = copy.backup.origin;
+  const due = withoutKnownChanges(histories, restorations, moment.market.position);
   const restoration = newRestoration(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
@@ -157,20 +151,20 @@ export async function fillFromArchive(
   await applyProtectingCommands(restored, commands);
   const erased = await repeatErasures(restored, erasures);
   const { carried, writtenOff } = await carryOverHistories(restored, due, restore.undo ?? new Set());
-  const uncarried = await addChangesOfForkedFolders(
-    restore,
-    restored,
-    restore.forked ?? [],
-    carried.uncarried,
-  );
-  const carriedThrough = maxPerKey(histories.map(({ ranges }) => ranges));
+  const compared = await compareForkedHistories(restore, restored, restorations, carried.uncarried);
   return {
     state: marketState(restored.market),
     base: restored.last,
-    restoration: { ...restoration, nextOrder: newOrderNumber(restored.market), accepted, carriedThrough },
+    restoration: {
+      ...restoration,
+      nextOrder: newOrderNumber(restored.market),
+      // With the index of its fork, even a host without a database can tell which of a timeline's changes it lacks.
+      accepted: maxPerKey([accepted, compared.forkIndexes]),
+      carriedThrough: maxPerKey(histories.map(({ ranges }) => ranges)),
+    },
     atMs: moment.atMs,
     kept: [...commands, ...erased].map(({ kind }) => kind),
-    carried: { ...carried, uncarried },
+    carried: { ...carried, uncarried: compared.uncarried },
     writtenOff,
     isComplete,
   };

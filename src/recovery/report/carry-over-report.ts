@@ -3,7 +3,11 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { openArchiveNotes, raiseWarning } from "../../storage/archive/shipping/local-notes.ts";
 import type { UncarriedChange } from "../carry-over/later-changes.ts";
 import type { ArchiveRestoreResult } from "../carry-over/restore-archive.ts";
+import { keepFilesAdvice } from "./dropped-files.ts";
 import { RecordFile } from "./record-file.ts";
+
+/** Another history may be a test copy's, so only its first orders are printed. The file has the rest. */
+const printedOrdersMax = 100;
 
 /** The reasons for listing a change even though the restore carried it over. The operator must review such changes. */
 const reasonsToReview: readonly UncarriedChange["reason"][] = [
@@ -18,6 +22,9 @@ const riskDescriptions: Readonly<Record<UncarriedChange["reason"], string>> = {
   "beyond-damage": "may have been shipped or refunded after the damaged part of the archive",
   "other-timeline":
     "can be shipped or refunded twice, because another timeline changed them (unless that was a test copy, or you have undone or re-entered those changes)",
+  dropped: "only another history has, and whose buyers may have paid (unless that was a test copy)",
+  "dropped-shipped":
+    "only another history has, and whose shipped units may be on sale again (count their stock, unless that was a test copy)",
   "not-written-off": "have shipped more units than the restored stock had",
   "written-off-elsewhere": "have shipped units which were written off from other locations, holds or orders",
   "not-undone": "stay cancelled or returned despite --undo, because their units were shipped to other buyers",
@@ -33,15 +40,17 @@ const shortageAdvice =
   'If the shelves lack the units of an open order, cancel it with `"restock": false`. A plain cancellation would put the shipped units on sale.';
 
 function riskSummary(uncarried: readonly UncarriedChange[], reason: UncarriedChange["reason"]): string[] {
-  const orders = [...new Set(uncarried.filter((each) => each.reason === reason).map(({ order }) => order))];
-  return orders.length === 0
+  const listed = uncarried.filter((each) => each.reason === reason);
+  // Two histories may have given one number to different orders.
+  const { size } = new Set(listed.map(({ order, dropped }) => `${order} ${dropped?.placedAt}`));
+  return size === 0
     ? []
-    : [`Orders that ${riskDescriptions[reason]}: ${orders.length}, such as order ${orders[0]}.`];
+    : [`Orders that ${riskDescriptions[reason]}: ${size}, such as order ${listed[0]?.order}.`];
 }
 
 /**
  * Writes the files that list changes which were not carried over or need review, and returns the summary to print.
- * Losses that the operator did not request with `--undo` are also stored as a persistent warning of the market.
+ * Risks of shipping or refunding twice are also stored as a warning of the market, unless `--undo` has caused them.
  */
 export async function reportCarriedOver(
   directory: string,
@@ -49,9 +58,9 @@ export async function reportCarriedOver(
 ): Promise<string> {
   const file = new RecordFile(directory, "not-carried.jsonl");
   const toCheck = new RecordFile(directory, "to-check.jsonl");
-  for (const { atMs, ...facts } of uncarried)
+  for (const { atMs, dropped, ...facts } of uncarried)
     (reasonsToReview.includes(facts.reason) ? toCheck : file).add(
-      `${JSON.stringify({ at: isoTime(atMs), ...facts })}\n`,
+      `${JSON.stringify({ at: isoTime(atMs), ...facts, ...dropped })}\n`,
     );
   const unexpected = [
     ...(isComplete
@@ -60,6 +69,7 @@ export async function reportCarriedOver(
     ...riskSummary(uncarried, "beyond-damage"),
     ...riskSummary(uncarried, "conflict"),
     ...riskSummary(uncarried, "other-timeline"),
+    ...riskSummary(uncarried, "dropped-shipped"),
     ...riskSummary(uncarried, "not-written-off").map((text) => `${text} ${shortageAdvice}`),
     ...reasonsToReview.flatMap((reason) => riskSummary(uncarried, reason)),
   ];
@@ -72,6 +82,7 @@ export async function reportCarriedOver(
       advice: `Compare the orders with your parcels, payments and stock before you sell, ship or refund.${listed}`,
     });
   }
+  const printed = uncarried.filter(({ dropped }) => dropped).slice(0, printedOrdersMax);
   const counted = Array.from(counts, ([group, count]) => `${group}: ${count}`).join(", ");
   const [example] = counts.has("cancellations") ? ["cancellations"] : counts.keys();
   const carried =
@@ -86,8 +97,12 @@ export async function reportCarriedOver(
       ? ""
       : `released    holds whose units were shipped (${writtenOff.endedHolds}). Do not refund a dropped order that was shipped.\n`,
     file.count === 0 ? "" : `not carried ${file.finish(`later changes of orders (${file.count})`)}`,
+    ...printed.map(({ order, dropped }) => `              order ${order}: ${JSON.stringify(dropped)}\n`),
+    printed.length === 0 ? "" : keepFilesAdvice,
     toCheck.count === 0 ? "" : `to check    ${toCheck.finish(`later changes of orders (${toCheck.count})`)}`,
-    ...[...unexpected, ...riskSummary(uncarried, "undone")].map((text) => `warning     ${text}\n`),
+    ...[...unexpected, ...riskSummary(uncarried, "dropped"), ...riskSummary(uncarried, "undone")].map(
+      (text) => `warning     ${text}\n`,
+    ),
     uncarried.some(({ reason }) => reason === "undone")
       ? "            The change feed does not report undone changes. If a refund was paid out, also for a cancellation, the buyer still has the money.\n"
       : "",

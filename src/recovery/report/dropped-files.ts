@@ -19,7 +19,7 @@ import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 import type { DroppedHistorySink } from "../carry-over/protecting-commands.ts";
 import { RecordFile } from "./record-file.ts";
 
-const keepFilesAdvice =
+export const keepFilesAdvice =
   "note        A one-off container takes these files with it, unless their folder is on a volume. Save this output, or copy them out (`docker cp`) before you remove it.\n";
 
 /** Says what the shop needs to find an order's payment. It names no customer, because output often ends up in logs. */

@@ -10,14 +10,12 @@ import {
   hasDefiniteMissingSales,
 } from "../../storage/archive/comparison/record-findings.ts";
 import { mayHaveSold } from "../../storage/archive/reading/earlier-markets.ts";
-import { parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { describeOrderCount, formatMarketList } from "../../storage/archive/reading/market-summary.ts";
 import { formatLossCauses, formatRecoveryAdvice } from "../../storage/backup/lost-database.ts";
 import {
   type Choice,
   canContinue,
   type Facts,
-  isDeclaredTest,
   isDisputed,
   isLocal,
   localSources,
@@ -28,6 +26,7 @@ import {
   undecidedLocations,
   withoutOptional,
 } from "../plan/plan.ts";
+import { listUncarriedSources } from "../plan/uncarried-sources.ts";
 import { deploymentOf } from "../survey/start-context.ts";
 import type { Survey } from "../survey/survey.ts";
 
@@ -206,7 +205,7 @@ function describeAction(choice: Choice, survey: Survey): readonly string[] {
   if (served === undefined) return [`${restore}.`];
   return [
     `${restore}, and give up ${sourceName(served)}, which served customers.`,
-    "Skips its positions and numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
+    "Skips that history's positions and order numbers, repeats its revocations, erasures, shipments and refunds, and lists its orders.",
     ...(undecidedLocations(survey.facts).includes(served)
       ? ["Its changes of stock and prices are not repeated."]
       : []),
@@ -250,21 +249,6 @@ function explainWaysBack(choices: readonly Choice[], { histories, contents }: Fa
   ];
 }
 
-/** The sources that may have shipped or refunded a kept order, and from which the restore cannot carry that over. */
-function listUncarriedSources(choice: Choice, facts: Facts): readonly string[] {
-  const [{ action, served = "", ignores = [] }, source] = [choice, sourceOf(choice)];
-  if (!action.startsWith("restore")) return [];
-  const tests = facts.histories.filter((each) => isDeclaredTest(each, facts)).map(({ location }) => location);
-  return Object.entries(facts.contents).flatMap(([other, { others, shared }]) => {
-    const sharesOrders = (shared[source]?.orders ?? 0) > 0;
-    const hasOwnChanges = [source, served].every((read) => others > (shared[read]?.others ?? 0));
-    // Besides `served`, a restore carries over only from the unforked folders beside an archived source.
-    const isInForkedFolder = parseTimelineLocation(other).folder !== other;
-    const isUnread = isInForkedFolder || (ignores.includes(other) && [source, other].some(isLocal));
-    return sharesOrders && hasOwnChanges && isUnread && !tests.includes(other) ? other : [];
-  });
-}
-
 function describeChoice(choice: Choice, survey: Survey): string {
   const { facts } = survey;
   const { action, keeps, loses, accepts, source, served, ignores = [], protects = [] } = choice;
@@ -287,7 +271,7 @@ function describeChoice(choice: Choice, survey: Survey): string {
     ...describeAction(choice, survey),
     ...[...new Set([...ignores, ...unread])].map(
       (other) =>
-        `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, and customers that it erased stay.`,
+        `Choose this only if ${sourceName(other)} was a test copy: keys that it revoked can work again, and customers that it erased are not erased here.`,
     ),
     `Keeps ${describeOrderCount(keeps)}. Loses ${describeOrderCount(loses)}${others}.${later}`,
     ...(dropped > 0
@@ -298,9 +282,9 @@ function describeChoice(choice: Choice, survey: Survey): string {
           `Brings back ${countWithNoun(revived, "order")} that a restore or a choice dropped. Check their payments before you ship: you may have refunded them.`,
         ]
       : []),
-    ...listUncarriedSources(choice, facts).map(
+    ...listUncarriedSources(choice, facts, ["others"]).map(
       (other) =>
-        `Cannot carry over shipments and refunds from ${sourceName(other)}. ${isLocal(sourceOf(choice)) || isLocal(other) ? "If that served customers, compare its orders first, or you may ship or refund twice." : "An earlier restore may have done so. This one lists any that are missing."}`,
+        `Cannot carry over shipments and refunds from ${sourceName(other)}. ${(source ?? served) === undefined || isLocal(other) ? "If that served customers, compare its orders first, or you may ship or refund twice." : "An earlier restore may have done so. This one lists any that are missing."}`,
     ),
   ]
     .map((line) => `      ${line}`)

@@ -17,12 +17,11 @@ import {
 } from "../../storage/archive/maintenance/inventory.ts";
 import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/reading/irreversible.ts";
-import { replayInMemory } from "../../storage/archive/reading/market-summary.ts";
 import {
+  inspectNewestState,
   type NewestState,
   readChangesAfter,
   type ScratchOptions,
-  withNewestState,
   withScratchStore,
 } from "../../storage/archive/reading/newest-state.ts";
 import { areRelated, descendsFrom } from "../../storage/archive/reading/related-histories.ts";
@@ -47,7 +46,7 @@ import { createFullDiskNotifier, type Say } from "../sources/restore-progress.ts
 import type { LocalReplicas } from "./local-replicas.ts";
 import { buildLogState } from "./log-state.ts";
 import { MarkList } from "./mark-list.ts";
-import { readSourceOrigin, type SourceOrigin } from "./source-origin.ts";
+import { awaitsChoice, readSourceOrigin, type SourceOrigin } from "./source-origin.ts";
 import type { Survey } from "./survey.ts";
 
 type SourceOrigins = ReadonlyMap<string, SourceOrigin | undefined>;
@@ -168,10 +167,12 @@ function compareSources(
       givenUpBy: bySource((name) => commonSales(givenUpBy(name))),
       exceeds: marked
         .filter(([name]) => name !== source && isRelated(origins.get(name)?.origin))
-        // Any change may lie beyond damage.
+        // Any change may lie beyond damage, and the feed may not show an undecided change.
         .filter(
           ([name, other]) =>
-            isDamaged || common("changes", [other.marks, ...givenUpBy(name)]) < marks.changes.length,
+            isDamaged ||
+            awaitsChoice(origins.get(source), origins.get(name)) ||
+            common("changes", [other.marks, ...givenUpBy(name)]) < marks.changes.length,
         )
         .map(([name]) => name),
     };
@@ -231,14 +232,14 @@ const markDatabase = async (scratch: string, database: ReadOnlyView | undefined)
 });
 
 /** Replays an archived history. Given the `localMarks` of the disk and the log, it also counts the changes that both lack. */
-async function markHistory(
+function markHistory(
   location: string,
   archive: ArchivedMarket,
   origins: SourceOrigins,
   scratch: string,
   localMarks: readonly SaleMarks[],
 ): Promise<MarkedSource> {
-  const mark = async (end: NewestState): Promise<MarkedSource> => {
+  return inspectNewestState(archive, replayRoom(scratch), async (end) => {
     const givenUp = new Map<string, SaleMarks>();
     for (const [name, other] of origins) {
       const index = other && name !== location && origins.get(location)?.givenUpThrough(other);
@@ -251,9 +252,7 @@ async function markHistory(
     const shared = localMarks.map(({ changes }) => changes.commonPrefixLength(marks.changes));
     const lacked = shared.length > 0 ? await countKinds(end, Math.max(...shared)) : undefined;
     return { marks, untilMs: damagedAfterMs, lastIndex, givenUp, lacked };
-  };
-  const small = await replayInMemory(archive);
-  return await (small ? mark(small) : withNewestState(archive, replayRoom(scratch), mark));
+  });
 }
 
 /** Counts the feed's changes by kind, after its first `sharedRows` rows. `acted` only says who made a change. */

@@ -3,7 +3,11 @@ import { originOf } from "../../processes/inspection/market-origin.ts";
 import { lastIgnoredIndex, lastIgnoredIndexOfHistory } from "../../storage/archive/comparison/ignored.ts";
 import { listHistoriesAt, parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
-import { readAcceptedLosses } from "../../storage/archive/shipping/accepted.ts";
+import {
+  formatAccepted,
+  readAcceptedLosses,
+  readAcceptedRecords,
+} from "../../storage/archive/shipping/accepted.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
 import { indexOfMark } from "../../storage/archive/timelines/marks.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
@@ -14,15 +18,17 @@ export interface SourceOrigin {
   readonly origin: MarketOrigin;
   /** What this source has given up, as values of `--ignore-archived`. */
   readonly accepted: readonly string[];
+  /** The histories with other changes that this archived source has passed over without a choice, in the same notation. */
+  readonly undecided?: readonly string[];
   /** The log index up to which the source `by` has given up this source, or 0. */
   givenUpThrough(by: SourceOrigin): number;
 }
 
 /** Lists as `ID@INDEX` what a market has given up, in its notes (`noted`) and in the restores that led to it. */
-const acceptedBy = ({ restorations }: MarketOrigin, noted: Readonly<Record<string, number>>): string[] =>
-  [noted, ...restorations.map(({ accepted = {} }) => accepted)]
-    .flatMap((each) => Object.entries(each))
-    .map(([id, index]) => `${id}@${index}`);
+const acceptedBy = (
+  { restorations }: MarketOrigin,
+  noted: Readonly<Record<string, number>>,
+): readonly string[] => formatAccepted(noted, ...restorations.map(({ accepted }) => accepted));
 
 /** `source` is "disk", "log" or an archived history's location. Returns `undefined` if its market is unknown. */
 export async function readSourceOrigin(
@@ -39,9 +45,11 @@ export async function readSourceOrigin(
   const origin = folder && (await readArchivedOrigin(folder.objects));
   if (folder === undefined || origin === undefined) return undefined;
   const { id, timeline } = folder;
+  const { decided, undecided } = await readAcceptedRecords(folder.objects);
   return {
     origin,
-    accepted: acceptedBy(origin, await readAcceptedLosses(folder.objects)),
+    accepted: acceptedBy(origin, decided),
+    undecided: formatAccepted(undecided),
     givenUpThrough({ accepted, origin: { cluster } }) {
       // A folder without forks has its market's id, and a market does not give up its only history.
       if (timeline === undefined) return cluster === id ? 0 : lastIgnoredIndex(accepted, id);
@@ -51,3 +59,9 @@ export async function readSourceOrigin(
     },
   };
 }
+
+/** Whether the source `by` has recorded that it lacks changes of `source`, on which the operator has yet to decide. */
+export const awaitsChoice = (source?: SourceOrigin, by?: SourceOrigin): boolean =>
+  !!source &&
+  !!by?.undecided &&
+  source.givenUpThrough({ ...by, accepted: by.undecided }) > source.givenUpThrough(by);

@@ -15,7 +15,7 @@ import {
 import { readCurrentMetadata } from "../reading/find-market.ts";
 import { listWholeFolders, type MarketFolder, splitIntoHistories } from "../reading/market-summary.ts";
 import { maxPerKey } from "../reading/position-ranges.ts";
-import { readAcceptedLosses } from "../shipping/accepted.ts";
+import { formatAccepted, readAcceptedLosses, readAcceptedRecords } from "../shipping/accepted.ts";
 import { readForkNote } from "../shipping/fork-note.ts";
 import { hasRecentFork } from "../timelines/ancestry.ts";
 import { indexOfMark, markOf } from "../timelines/marks.ts";
@@ -124,19 +124,20 @@ function toFinding(folder: MarketFolder, of: "own" | "other", outcome: Compariso
   return { ...folder, of, ...(of === "other" && { acceptWhole: folder.id }), ...outcome };
 }
 
-/** The histories that the operator has given up earlier, each as `ID@INDEX`. */
+/** The histories that the operator has given up earlier, and those that only a start has passed over, each as `ID@INDEX`. */
 async function readAccepted(
   { notes, data }: ComparisonContext,
   own: OwnHistory | undefined,
-  options?: { readonly skipsUndecided: boolean },
-): Promise<string[]> {
-  const accepted = maxPerKey([
+): Promise<Record<"decided" | "undecided", readonly string[]>> {
+  // What the closest history gave up after it forked from this log is not given up here.
+  const archived =
+    own && !own.isForked ? await readAcceptedRecords(own.objects).catch(() => undefined) : undefined;
+  const decided = maxPerKey([
     await readAcceptedLosses(notes),
-    // What the closest history gave up after it forked from this log is not given up here.
-    own && !own.isForked ? await readAcceptedLosses(own.objects, options).catch(() => ({})) : {},
+    archived?.decided ?? {},
     ...(data?.origin.restorations ?? []).map((restoration) => restoration.accepted ?? {}),
   ]);
-  return Object.entries(accepted).map(([id, index]) => `${id}@${index}`);
+  return { decided: formatAccepted(decided), undecided: formatAccepted(archived?.undecided) };
 }
 
 /** Examines each history in the market's folder. The one that the local log belongs to is reported first. */
@@ -172,11 +173,9 @@ async function examineOwnFolder(
   const findings = [toFinding(own, "own", outcome)];
   const siblings = histories.filter((each) => each !== own);
   if (siblings.length === 0) return findings;
-  const readGivenUp = async (skipsUndecided: boolean): Promise<readonly string[]> => [
-    ...informed.ignored,
-    ...(await readAccepted(comparison, { ...own, ...outcome }, { skipsUndecided })),
-  ];
-  const agreed = { ...informed, ignored: await readGivenUp(false), decided: await readGivenUp(true) };
+  const accepted = await readAccepted(comparison, { ...own, ...outcome });
+  const decided = [...informed.ignored, ...accepted.decided];
+  const agreed = { ...informed, decided, ignored: [...decided, ...accepted.undecided] };
   const candidates = outcome.isForked ? histories : siblings;
   for (const sibling of siblings) {
     const examined = examineSibling(agreed, sibling, own, data, candidates);
@@ -260,7 +259,7 @@ async function examineOtherFolders(
     const folders = (await listWholeFolders(storage, location)).filter(
       (each) => each.location !== own?.location,
     );
-    const accepted = folders.length > 0 ? await readAccepted(comparison, own) : [];
+    const accepted = folders.length > 0 ? (await readAccepted(comparison, own)).decided : [];
     const examine = (histories: readonly MarketFolder[]): Promise<ComparisonFinding[]> =>
       Promise.all(
         histories.map(async (folder) => {
@@ -329,7 +328,7 @@ async function examineOtherFolder(
   const outcome = { end, ...(accepted > noted && { accepted }) };
   if (end <= accepted) return { ...outcome, verdict: nothingMissingVerdict };
   // Two shops stay separate, whichever of this market's histories was told so.
-  const told = own?.isForked ? await readAccepted(comparison, { ...own, isForked: false }) : agreed;
+  const told = own?.isForked ? (await readAccepted(comparison, { ...own, isForked: false })).decided : agreed;
   const isTold = lastNamed(told) + exempt + lastIgnoredIndex(told, cluster) > 0;
   if (data && (await isSeparateShop(folder, data, isTold)))
     return { end, ...(noted === 0 && { accepted: end }), verdict: nothingMissingVerdict };

@@ -8,11 +8,11 @@ import type { PositionRanges } from "../../../protocol/restoration.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
 import { isFromRestore, isIrreversible } from "../reading/irreversible.ts";
 import { readEntriesAfter } from "../reading/later-entries.ts";
-import { replayInMemory } from "../reading/market-summary.ts";
 import {
   lastSharedPosition,
   type NewestState,
   readChangesAfter,
+  replayInMemory,
   withScratchStore,
 } from "../reading/newest-state.ts";
 import { rangesContain } from "../reading/position-ranges.ts";

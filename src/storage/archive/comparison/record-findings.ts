@@ -147,7 +147,7 @@ async function shareAcceptedLosses(
   const timelines = await listTimelines(whole.objects);
   const objects = (timelines.length === 0 ? whole : timelineWithMark(timelines, mark))?.objects;
   if (objects === undefined) return;
-  const decided = await readAcceptedLosses(objects, { skipsUndecided: true });
+  const decided = await readAcceptedLosses(objects);
   for (const [id, index] of accepted) {
     if (index <= (decided[id] ?? 0)) continue;
     const timeline = timelines.find(({ marks }) => marks.has(id));

@@ -6,25 +6,13 @@ import { countWithNoun } from "../../../protocol/process-events.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
 import { readFirstAndLastChunks } from "../../backup/chunks.ts";
 import { decodeBackupContents, decodeMarketOrigin } from "../../backup/metadata.ts";
-import { checkBackup } from "../../backup/restore.ts";
 import { MemoryStore } from "../../store/memory-store.ts";
 import { listArchiveInventory } from "../maintenance/inventory.ts";
 import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
-import {
-  ArchiveFailure,
-  type MarketObjects,
-  type ObjectStorage,
-  objectsInFolder,
-} from "../objects/objects.ts";
+import { type MarketObjects, type ObjectStorage, objectsInFolder } from "../objects/objects.ts";
 import { listTimelines, type Timeline } from "../timelines/timelines.ts";
-import type { NewestState } from "./newest-state.ts";
-import { type ArchivedMarket, replayArchive } from "./replay.ts";
-
-/**
- * To count the orders placed after the newest full copy, the summary replays the archive in memory. These limits bound
- * how much that replay may read. For scale, an idle market writes 1,440 segments (objects) a day.
- */
-const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
+import { replayInMemory } from "./newest-state.ts";
+import type { ArchivedMarket } from "./replay.ts";
 
 export interface MarketFolder {
   /** The market's cluster id or, if its folder has several histories, the timeline's id. */
@@ -118,30 +106,6 @@ export async function summarizeMarket(
     return { ...known, name: market, restorations, ...sold };
   }
   return { ...known, orders: 0, isExact: false };
-}
-
-/**
- * Replays a small archive into the in-memory `store`. Returns `undefined` if the archive is too large or a read fails;
- * `store` then contains what was replayed up to that point.
- */
-export async function replayInMemory(
-  { objects, inventory }: ArchivedMarket,
-  copy: FullCopy | undefined = inventory.copies.at(-1),
-  store = new MemoryStore(),
-): Promise<NewestState | undefined> {
-  if (copy === undefined || copy.bytes > replayLimits.bytesMax) return undefined;
-  let [bytes, reads] = [0, 0];
-  const get = async (key: string): Promise<Uint8Array> => {
-    const content = await objects.get(key);
-    bytes += content.length;
-    if (bytes > replayLimits.bytesMax || ++reads > replayLimits.objectsMax)
-      throw new ArchiveFailure("the archive is too large to replay in memory");
-    return content;
-  };
-  const limited = { objects: { ...objects, get }, inventory };
-  return await checkBackup(openCopyAsFile(objects, copy))
-    .then((backup) => replayArchive(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
-    .catch(() => undefined);
 }
 
 async function countOrders(

@@ -1,6 +1,6 @@
 /**
- * Replays an archive to its end in a temporary directory, so that the caller can find out what happened after an
- * earlier state of the market.
+ * Replays an archive to its end, in memory or in a temporary directory, so that the caller can find out what happened
+ * after an earlier state of the market.
  */
 
 import { rmSync } from "node:fs";
@@ -12,11 +12,17 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import { replaceMarketState } from "../../../market/state/market.ts";
 import { withNewStore } from "../../backup/new-store.ts";
+import { checkBackup } from "../../backup/restore.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
+import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
+import { ArchiveFailure } from "../objects/objects.ts";
 import { type ArchivedMarket, findIntactCopy, type ReplayedMarket, replayArchive } from "./replay.ts";
 
 const changesPerPage = 1_000;
+/** How much a replay in memory may read. For scale, an idle market writes 1,440 segments (objects) a day. */
+const replayLimits = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
 
 export interface ScratchOptions {
   /** A directory for a temporary database. It is deleted before and after use. */
@@ -75,6 +81,40 @@ export async function withNewestState<Result>(
     return await use(end);
   };
   return await withScratchStore(scratch, replayAndUse, after);
+}
+
+/**
+ * Replays a small archive into the in-memory `store`. Returns `undefined` if the archive is too large or a read fails;
+ * `store` then contains what was replayed up to that point.
+ */
+export async function replayInMemory(
+  { objects, inventory }: ArchivedMarket,
+  copy: FullCopy | undefined = inventory.copies.at(-1),
+  store = new MemoryStore(),
+): Promise<NewestState | undefined> {
+  if (copy === undefined || copy.bytes > replayLimits.bytesMax) return undefined;
+  let [bytes, reads] = [0, 0];
+  const get = async (key: string): Promise<Uint8Array> => {
+    const content = await objects.get(key);
+    bytes += content.length;
+    if (bytes > replayLimits.bytesMax || ++reads > replayLimits.objectsMax)
+      throw new ArchiveFailure("the archive is too large to replay in memory");
+    return content;
+  };
+  const limited = { objects: { ...objects, get }, inventory };
+  return await checkBackup(openCopyAsFile(objects, copy))
+    .then((backup) => replayArchive(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
+    .catch(() => undefined);
+}
+
+/** Like `withNewestState`, but replays a small archive in memory. Use it to read the feed and the orders. */
+export async function inspectNewestState<Result>(
+  archive: ArchivedMarket,
+  scratch: ScratchOptions,
+  use: (end: NewestState) => Promise<Result>,
+): Promise<Result> {
+  const small = await replayInMemory(archive);
+  return await (small ? use(small) : withNewestState(archive, scratch, use));
 }
 
 /** Reads the store's change feed page by page, and yields the encoded rows of each page. */

@@ -18,6 +18,7 @@ import { readSegments } from "../maintenance/read-segments.ts";
 import { type FullCopy, openCopyAsFile } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { contiguousSegmentsAfter, type SegmentContents } from "../objects/segment.ts";
+import type { Timeline } from "../timelines/timelines.ts";
 import {
   type ClockError,
   clockErrorsIn,
@@ -29,7 +30,7 @@ import {
 
 export interface ArchivedMarket {
   /** Set if this is one history of a forked folder. */
-  readonly timeline?: { readonly id: string };
+  readonly timeline?: Timeline;
   readonly objects: MarketObjects;
   readonly inventory: ArchiveInventory;
 }

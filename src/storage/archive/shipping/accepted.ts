@@ -16,19 +16,25 @@ export const writeAcceptedLoss = (
 ): Promise<void> =>
   objects.put(`accepted/${cluster}-${index}${isUndecided ? "-undecided" : ""}`, new Uint8Array());
 
-/**
- * Reads the operator's accepted losses. For each other market's cluster id, returns the log index up to which the
- * operator has accepted losing that market's sales.
- */
-export async function readAcceptedLosses(
+/** For the id of each other history, the log index up to which it is given up. */
+type AcceptedLosses = Record<string, number>;
+
+/** Reads what the operator has given up. Undecided records are left out, so that no restore takes them for a choice. */
+export const readAcceptedLosses = async (objects: MarketObjects): Promise<AcceptedLosses> =>
+  (await readAcceptedRecords(objects)).decided;
+
+export async function readAcceptedRecords(
   objects: MarketObjects,
-  { skipsUndecided = false } = {},
-): Promise<Record<string, number>> {
-  const accepted: Record<string, number> = {};
+): Promise<Record<"decided" | "undecided", AcceptedLosses>> {
+  const records = { decided: {}, undecided: {} };
   for (const key of await listKeys(objects, "accepted/")) {
-    const [, cluster, index, undecided] = /^accepted\/([0-9a-f]{32})-(\d+)(-undecided)?$/.exec(key) ?? [];
-    if (undecided && skipsUndecided) continue;
-    if (cluster !== undefined) accepted[cluster] = Math.max(accepted[cluster] ?? 0, Number(index));
+    const [, id, index, undecided] = /^accepted\/([0-9a-f]{32})-(\d+)(-undecided)?$/.exec(key) ?? [];
+    const accepted: AcceptedLosses = undecided ? records.undecided : records.decided;
+    if (id !== undefined) accepted[id] = Math.max(accepted[id] ?? 0, Number(index));
   }
-  return accepted;
+  return records;
 }
+
+/** Writes the losses as `ID@INDEX`, the notation of `--ignore-archived`. */
+export const formatAccepted = (...all: readonly (AcceptedLosses | undefined)[]): readonly string[] =>
+  all.flatMap((each = {}) => Object.entries(each)).map(([id, index]) => `${id}@${index}`);
