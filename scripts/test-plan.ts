@@ -32,7 +32,14 @@ const faultTests =
 const longUnitTests = [
   /^src\/storage\/sqlite\/(file\/damage|disk-full|many-items|order-history|read-only-view|refill-note|revenue\/revenue)\./,
   /^src\/storage\/sqlite\/(open-sqlite-store|scrub-threads|skipped-orders|snapshots|indexes\/(clock-steps|customer-spellings|fulfillment-index))\./,
+  /^src\/storage\/sqlite\/(binary-columns|order-queries|indexes\/(key-finder|known-keys|payment-index))\./,
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
+  /^src\/storage\/archive\/(objects\/s3-objects|reading\/clock-errors|timelines\/timelines)\./,
+  /^src\/storage\/state-copy\/copy-state\./,
+  /^src\/api\/routes\/imports\/(corrected-titles|import-job|renamed-locations|row-identity)\./,
+  /^src\/api\/routes\/(packing\/(import-parcels|long-work|pick-list)|webhooks\/(delivery|receiver))\./,
+  /^src\/(api\/spreadsheets\/stock-file|processes\/frontend\/exports\/spool|ui\/office\/previews)\./,
+  /^(bench|test\/advice)\//,
   /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks|spreadsheets\/xlsx\/workbook)\.test/,
   /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports|spreadsheets\/row-limit)\.test/,
   /^src\/api\/routes\/(customers\/erasure-law|orders\/redundant-patches|webhooks\/concurrent-delivery)\.test/,
@@ -42,7 +49,7 @@ const longUnitTests = [
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
   /^published\//,
   /^lab\/(check|cli|console|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
-  /^scripts\/(api-types|layers|test-file)\./,
+  /^scripts\/(api-types|layers|pages|test-file)\./,
 ];
 
 const defineTestGroup = (name: string, files: RegExp, limitMs: number): TestGroup => ({
@@ -77,7 +84,7 @@ export const testGroups: readonly TestGroup[] = [
     /^test\/processes\/(forget-customer|orders-first|record-label|server-guides|tool-guides)\./,
     600_000,
   ),
-  defineTestGroup("unit", /^(src|published|lab|scripts|bench|test\/(advice|frozen))\//, 300_000),
+  defineTestGroup("unit", /^(src|published|lab|scripts|test\/frozen)\//, 300_000),
   defineTestGroup("histories", /^test\/sim\/(webhook-)?histories\./, 1_200_000),
   defineTestGroup("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
   defineTestGroup("simulator", /^test\/sim\//, 600_000),
