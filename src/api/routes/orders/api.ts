@@ -38,7 +38,7 @@ import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
 
 const sellOrderDocsNote =
-  "An order of type `sell` adds stock, so a market that runs with `--guard-sells` requires both scopes `checkout` and `stock` for it.";
+  "In an order of type `sell`, the customer sells units to the market. If the market runs with `--guard-sells`, such an order needs both scopes `checkout` and `stock`.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
