@@ -40,11 +40,11 @@ const itemQueryFamilies = {
   },
   bazaar_lists_waiting: {
     type: "gauge",
-    help: "Searches and lists of items that wait to be processed.",
+    help: "Waiting requests to search or list items.",
   },
   bazaar_lists_refused_total: {
     type: "counter",
-    help: "Searches and lists of items that were refused, or that timed out.",
+    help: "Requests to search or list items that were refused, or that timed out.",
   },
 } as const;
 
@@ -82,12 +82,12 @@ const supervisorFamilies = {
   bazaar_host_up: {
     type: "gauge",
     labels: ["host"],
-    help: "1 if the host answers. A host is listed until it is removed.",
+    help: "1 if the host answers. A lost host shows 0 until you run `bazaar member remove HOST`.",
   },
   bazaar_host_clock_offset_seconds: {
     type: "gauge",
     labels: ["host"],
-    help: "How far the host's clock is ahead of the clock of the scraped host, to within about two seconds.",
+    help: "How far another host's clock is ahead of this host's, to within about two seconds. The label names the other host; this host is the one that serves the metrics.",
   },
 } as const;
 
@@ -95,7 +95,7 @@ const replicaFamilies = {
   bazaar_replica_state: {
     type: "gauge",
     labels: ["state"],
-    help: "1 for the replica's current state, 0 for the others.",
+    help: "1 for the replica's current state (leader, follower, candidate or recovering), 0 for the others.",
   },
   bazaar_replica_in_doubt: {
     type: "gauge",
@@ -103,11 +103,11 @@ const replicaFamilies = {
   },
   bazaar_log_last_index: {
     type: "gauge",
-    help: "Index of the last entry in the replica's log, committed or not.",
+    help: "Index of the last entry in the replica's log, even if that entry is not final yet.",
   },
   bazaar_log_commit_index: {
     type: "gauge",
-    help: "Index of the last entry that the replica knows to be committed.",
+    help: "Index of the last entry that the replica knows to be committed, which means safely stored and final.",
   },
   bazaar_log_applied_index: { type: "gauge", help: "Index of the last entry that the replica has applied." },
   bazaar_archive_lag_seconds: {
@@ -116,11 +116,11 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "On the leader: the log that is waiting to be archived, as a fraction of the most that Bazaar keeps for that purpose in etcd or PostgreSQL. Above 1, Bazaar deletes the oldest of these entries from etcd or PostgreSQL without waiting for the archive. Losing all hosts could then lose orders.",
+    help: "A log in etcd or PostgreSQL has limited room for entries that are not archived yet. The leader reports the fraction of that room in use. Above 1, Bazaar deletes the oldest of these entries without waiting for the archive. Losing all hosts could then lose orders.",
   },
   bazaar_archive_failing: {
     type: "gauge",
-    help: "1 if the replica cannot write to the archive, or cannot make a full copy.",
+    help: "1 if the replica cannot write to the archive, or cannot make a full copy of the market.",
   },
   bazaar_archive_restorable: {
     type: "gauge",
@@ -133,7 +133,7 @@ const replicaFamilies = {
   bazaar_archive_warnings: { type: "gauge", help: "Warnings that await `bazaar archive acknowledge`." },
   bazaar_archive_gaps: {
     type: "gauge",
-    help: "Number of periods, between two of the archive's full copies, to which the market cannot be restored.",
+    help: "Number of gaps in the archived log between full copies. The market cannot be restored to a moment within a gap.",
   },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {
@@ -144,10 +144,10 @@ const replicaFamilies = {
     type: "gauge",
     help: "How long the replica has waited for its disk to complete any log write; 0 if none is pending.",
   },
-  bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's state." },
+  bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's copy of the market." },
   bazaar_commit_duration_seconds: {
     type: "histogram",
-    help: "Time from appending an entry on this leader until it was committed and applied.",
+    help: "Time from appending an entry on this leader until it was safely stored and applied.",
   },
   bazaar_proposals_waiting: {
     type: "gauge",
@@ -247,7 +247,7 @@ const frontendFamilies = {
   bazaar_cache_reads_total: {
     type: "counter",
     labels: ["cache"],
-    help: "Answered reads by cache result: hit, miss or bypass.",
+    help: "Answered reads by cache result: hit, miss, or bypass (the cache was not used).",
   },
   bazaar_reads_pending: { type: "gauge", help: "Reads that wait for a catalog or an order replica." },
   bazaar_reads_parked: {

@@ -71,7 +71,8 @@ export const dataSubcommands = {
     ],
   }),
   recover: subcommand({
-    summary: "show what disk, log and archive hold, and choose how the market continues",
+    summary:
+      "show what is left of a market on disk, in its log and in its archive, and choose how to recover it",
     settings: "all",
     flags: {
       choose: text(
@@ -136,8 +137,8 @@ export const dataSubcommands = {
       data,
     },
     notes: [
-      "Start the new market with `up --data DIR`, and the same --log if you gave one.",
-      "With --keep-log, FILE may be a replica's log, such as data/order-1/log, if it still has all its entries.",
+      "Start the new market with `up --data DIR`. If you gave --log to `restore`, give the same to `up`.",
+      "With --keep-log, FILE may be a replica's log, such as data/order-1/log, if Bazaar has not yet deleted old entries from that log.",
     ],
   }),
   archive: subcommand({

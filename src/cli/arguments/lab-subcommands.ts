@@ -19,7 +19,7 @@ export const labSubcommands = {
       log: choice(["embedded", "course"], "`course` plays all four published protocols (default: embedded)"),
     },
     notes: [
-      "`demo` starts temporary markets of its own, and plays scenarios on each published system in turn. When a scenario comes up again, `demo` prints only one line for it, unless it fails.",
+      "`demo` starts temporary markets of its own, and plays scenarios on each published system in turn. A scenario that was already shown for another system gets only one line of output, unless it fails.",
     ],
   }),
   playground: subcommand({
@@ -73,9 +73,9 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "The mode `session` looks up an item, and may order it if it is in stock. `mixed` chooses between an order and a read. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
+      "The mode `session` looks up an item, and may order it if it is in stock. `mixed` orders with the probability --p, and otherwise looks up an item or searches. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
       "If the market in --data was started with --protocol, `shop` uses that published system's API by default, provided that the API supports your other flags. See docs/published-systems.md.",
-      "With --record, `shop` orders no bundles, because `verify` cannot check them. With --alone, you declare that nobody else places orders, so that `verify` can check whether the recorded stock adds up. If the market restocks items automatically, that check needs the restocking rule. `shop` takes that rule from --data, from `--dialect toystore`, or from `restock` in your --dialect file; --url is not enough.",
+      "With --record, `shop` orders no bundles, because `verify` cannot check them. With --alone, you declare that nobody else places orders, so that `verify` can check whether the recorded stock adds up. If the market restocks items automatically, that check needs the restocking rule. The API does not reveal that rule, so `shop` takes it from the market's data directory (unless you give --url), from `--dialect toystore`, or from `restock` in your --dialect file.",
       "If the market's access is `shop` or `private`, this command authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url it never reads that directory's token, so set BAZAAR_TOKEN, for example to the secret of a key with the scope `checkout`.",
     ],
   }),
@@ -143,7 +143,7 @@ export const labSubcommands = {
     ],
   }),
   sim: subcommand({
-    summary: "run the whole system in a simulation, from seeds; exit code 3 if a guarantee was violated",
+    summary: "run the whole system in repeatable random simulations; exit code 3 if a guarantee was violated",
     flags: {
       seed: integer("S", [0, integerMax], "run only this seed, and print every event"),
       seeds: integer("N", [1, 10_000_000], "number of seeds to run", 100),
@@ -175,7 +175,8 @@ export const labSubcommands = {
     ],
   }),
   verify: subcommand({
-    summary: "check a recorded history for linearizability; exit code 3 if it is not linearizable",
+    summary:
+      "check that recorded requests acted as if run one at a time (linearizability); exit code 3 if not",
     operands: ["FILE"],
     flags: {
       linearizable: toggle(
@@ -220,7 +221,7 @@ export const labSubcommands = {
     notes: [
       "Without --url, `evaluate` starts markets of its own. It measures latency several times, raising the probability that a client orders the item that it has looked up. It times each tier, and the delay that cache invalidation adds to a purchase. It also kills processes to see what clients notice, and compares cache sizes. The report, index.html, shows the results, and the figures that the authors of the published systems measured.",
       "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
-      "The exit code is 3 if a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, only Bazaar's results decide the exit code.",
+      "The exit code is 3 if a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, such faults count only in the runs on Bazaar, not in those on the published protocol.",
     ],
   }),
 } as const;

@@ -167,7 +167,7 @@ export const marketSubcommands = {
     summary: "check the market before a sale, and say what to do about each finding",
     flags: { data, json },
     notes: [
-      "`doctor` changes nothing. Its exit code is 3 if a finding is more serious than a notice, and 1 if a check could not be made.",
+      "`doctor` changes nothing. Its exit code is 3 if a finding is a warning or critical, and 1 if a check could not be made.",
     ],
   }),
   config: subcommand({

@@ -71,8 +71,8 @@ export const processSubcommands = {
     flags: { data },
     notes: [
       "A new replica first copies the data, and votes once it has caught up. If the leader is to be removed, it transfers leadership first.",
-      "Bazaar refuses to add or remove a replica if no majority of the replicas would respond afterwards, because that change could not be undone.",
-      "If the market has no leader and uses `--log embedded`, the command stops waiting after a minute. The addition or removal then stays pending, even across restarts.",
+      "Bazaar refuses to add or remove a replica if no majority of the replicas would respond afterwards. Without a majority, the market could not even undo that change.",
+      "If the market has no leader and uses `--log embedded`, the command waits a minute for the addition or removal, and then exits. The change stays pending, even across restarts.",
       `A market has at most ${orderReplicasMax} replicas.`,
       "In a market on several hosts, `member remove HOST` retires a host that is gone for good.",
     ],
@@ -90,7 +90,7 @@ export const processSubcommands = {
     request: ([name = ""]) => ({ verb: "repair", name }),
   }),
   check: subcommand({
-    summary: "compare the states of the order replicas; exit code 3 if they differ",
+    summary: "compare the order replicas' copies of the market; exit code 3 if they differ",
     flags: {
       deep: toggle(
         "recompute each replica's state hash from its database, and check that database's checksums and its indexes of keys and holds",
