@@ -93,7 +93,7 @@ export class BazaarClient {
   /**
    * Stream the available and held units of an item, or of a product's variants: the current numbers first, and then
    * after each change, at most a few times a second (docs/live-stock.md). The iteration never ends by itself. After the
-   * first update, the client reconnects through any outage. See `GET /live`.
+   * first update, the client keeps trying to reconnect, however long an outage lasts. See `GET /live`.
    */
   liveStock(of: S.LiveSubject, options: S.Lasting = {}): AsyncGenerator<S.LiveStock, never, undefined> {
     return followStock(this.#api, of, options);
@@ -142,7 +142,7 @@ export class BazaarClient {
   }
 
   /**
-   * Rename a product, or set limits, sale dates or retirement for all its variants together.
+   * Rename a product, set the limits or sale dates that its variants share, or retire it so that they are no longer sold.
    * See `PATCH /product-groups/{name}`.
    */
   async changeProduct(
@@ -324,8 +324,8 @@ export class BazaarClient {
   }
 
   /**
-   * Read how much money the payment provider should hold for an order and its exchanges, which together are called a
-   * purchase. See `GET /orders/{number}/purchase`.
+   * Read a purchase, which is an order together with its exchanges. It says how much of the buyer's payments should be
+   * left at the payment provider after all refunds. See `GET /orders/{number}/purchase`.
    */
   async purchase(number: number): Promise<O.PurchaseResult> {
     return reply.purchase(await this.#api.readCurrent(`/orders/${number}/purchase`));
@@ -388,7 +388,7 @@ export class BazaarClient {
   }
 
   /**
-   * Withdraw a recorded refund. This undoes no return, so the shop may then owe the buyer for returned goods (docs/reference/reversals.md). Prefer `correctRefund`, which also records the right amount.
+   * Withdraw a recorded refund. Returned goods stay returned, so the shop may then owe the buyer money for them (docs/reference/reversals.md). Prefer `correctRefund`, which also records the right amount.
    * See `POST /orders/{number}/refunds/reverse`.
    */
   async reverseRefund(
@@ -462,7 +462,8 @@ export class BazaarClient {
   /**
    * Call this from the payment provider's callback. It confirms the hold, even one that has expired or was released,
    * and says whether the payment became an order or must be refunded. Repeating the call gives the same outcome, with
-   * any idempotency key. If the call throws, do not refund the payment. See `POST /holds/{id}/confirm`.
+   * any idempotency key. If the call throws, do not refund the payment, because it may have become an order.
+   * See `POST /holds/{id}/confirm`.
    */
   async settlePayment(
     holdId: string,
@@ -478,8 +479,8 @@ export class BazaarClient {
   }
 
   /**
-   * Release the holds that match `which`, oldest first. One call stops after 2,000 hold lines, or after withdrawing one
-   * waiting-list offer. See `POST /holds/release`.
+   * Release the holds that match `which`, oldest first. One call might not release them all, so call again with a new
+   * idempotency key while the result's `remaining` is above 0. See `POST /holds/release`.
    */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
@@ -576,7 +577,7 @@ export class BazaarClient {
 
   /**
    * Poll a sale's queue at the interval that the market requests, until the buyer is admitted or the sale is sold out.
-   * A buyer who misses their admission rejoins at the end of the queue. Once the buyer has joined, the call has no deadline
+   * A buyer whose turn expires unused rejoins at the end of the queue. Once the buyer has joined, the call has no deadline
    * and survives any outage. See `POST /sales/{name}/queue`.
    */
   async waitInQueue(sale: string, options: S.WaitOptions = {}): Promise<S.WaitResult> {
@@ -735,7 +736,8 @@ export class BazaarClient {
 
   /**
    * Follow the change feed, including future changes, so the iteration never ends by itself. It throws if a page cannot
-   * be read, and throws `closed` after `close`. To resume after a change, pass its `position` as `after`. Several
+   * be read, or once you have closed the client (error `closed`).
+   * To resume after a change, pass its `position` as `after`. Several
    * changes can share a position, so handle them all before you save that position. See `GET /changes`.
    */
   async *eachChange(filter: Omit<T.ChangeFilter, "wait"> = {}): AsyncGenerator<T.Change, never, undefined> {
@@ -872,7 +874,7 @@ export class BazaarClient {
     return await this.#api.change("PATCH", "/-/access", change, key, reply.changedAccess);
   }
 
-  /** Find out which of the processes that store orders is their leader. See `GET /leader`. */
+  /** Find out which order replica is currently the leader. See `GET /leader`. */
   async leader(): Promise<T.Leader> {
     return reply.leader(await this.#api.get("/leader"));
   }

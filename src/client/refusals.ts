@@ -27,7 +27,7 @@ export type RefusedFor<Reason extends RefusalReason> = {
     >;
 }[Reason];
 
-/** Check whether a result is a refusal for one of these reasons. TypeScript then knows that reason's fields. */
+/** Check whether a result is a refusal for one of the given `reasons`. TypeScript then knows that reason's fields. */
 export function isRefused<Result extends { readonly kind: string }, Reason extends RefusalReason>(
   result: Result,
   ...reasons: readonly [Reason, ...Reason[]]

@@ -32,15 +32,16 @@ export interface DescribedMarket {
 }
 
 const replyHeaderDescriptions = {
-  "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
-  "Bazaar-Position": "The log position of the state that the answer shows.",
+  "Server-Timing":
+    "How many milliseconds the request took in the front-end (`frontend`), the order replica (`order`) and the catalog (`catalog`).",
+  "Bazaar-Position": "The reply shows the market as it was at this position in its sequence of commands.",
   "X-Cache":
     "`hit`, `miss`, or `bypass` if the cache was not used. A cached reply is as up to date as an uncached one.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). An issued key expires within a second if there is nothing to repeat: the reply has status 200, and, for `POST /orders/batch`, no order in it got 503 or 504.",
+    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). After a reply with status 200, there is nothing to repeat, so an issued key expires within a second. The exception is a batch in which some order got 503 or 504.",
   "Idempotent-Replayed":
     "It is `true` if the reply is the stored answer to an earlier attempt at this request. This can happen even if you sent the request only once, because the front-end retries too.",
-  Link: '`<URL>; rel="next"`, if the reply has `next`: the next page, relative to the requested URL.',
+  Link: 'If the reply has the field `next`, this header links to the next page, in the form `<URL>; rel="next"`. The URL is relative to the one that you requested.',
   "X-Request-Id":
     "The id that you sent in this header, which error replies repeat too. If you sent none and the market runs with `--access-log`, Bazaar generates an id.",
 } as const;
@@ -224,7 +225,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, although its shelf has lost nothing. To make up for that, `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`.",
+          "A correction for units that were shipped from another location than the one that reserved them. Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, but it is south's shelf that loses the mug. So `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

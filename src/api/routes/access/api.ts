@@ -198,7 +198,7 @@ export const api = featureApi({
     },
     "key-revoked": {
       status: 409,
-      meaning: "A revoked key cannot be resumed.",
+      meaning: "You tried to reactivate an API key that was revoked. Add a new key instead.",
       isFinal: true,
       message: "This API key was revoked, and cannot be resumed. Add a new one.",
     },

@@ -295,7 +295,8 @@ export const api = featureApi({
     },
     "hold-changed": {
       status: 409,
-      meaning: "The hold has another `version`, `totalMinor` or `grandTotalMinor` than the request expects.",
+      meaning:
+        "The hold's `version`, `totalMinor` or `grandTotalMinor` differs from the one in your request.",
       facts: { version: integer, totalMinor: integer, grandTotalMinor: optional(integer) },
       message: ({ version, totalMinor, grandTotalMinor }) =>
         `This hold has version ${version} and totalMinor ${totalMinor}${grandTotalMinor === undefined ? "" : `, which is ${grandTotalMinor} with the given adjustments`}. The request has a different version or total, or omits version although the hold's lines were changed. Nothing was ordered or changed. If this was a payment sent with ifExpired, the refusal is final, so refund the payment. Otherwise read the hold, and send its version only if its contents are what the buyer agreed to and paid for.`,
@@ -316,7 +317,7 @@ export const api = featureApi({
     "hold-cannot-grow": {
       status: 409,
       meaning:
-        "The caller may reserve units for at most `secondsLeft` seconds. The shop has made this hold last longer than that, so the caller cannot add units to it. Put them into a new hold.",
+        "Units cannot be added to this hold, because it lasts longer than the caller may reserve units (`secondsLeft`). For example, your server gave Ada a hold for a day, and she tries to add a mug with her buyer's token. Put the additional units into a new hold.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>

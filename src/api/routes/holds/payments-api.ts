@@ -38,7 +38,7 @@ export const api = featureApi({
     },
     "too-many-payments": {
       status: 409,
-      meaning: `This payment cannot become an order. Bazaar has not recorded it, because it records at most ${refusedPaymentsMax} refused payments for one hold. Before you refund the payment, find out why this hold is paid so often.`,
+      meaning: `This payment cannot become an order. Bazaar has not recorded it, because it records at most ${refusedPaymentsMax} refused payments for one hold. Before you refund the payment, find out why so many payments arrive for one hold.`,
       message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} refused payments. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {

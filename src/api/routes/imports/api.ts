@@ -115,7 +115,8 @@ export const api = featureApi({
   refusals: {
     "delivery-name-taken": {
       status: 409,
-      meaning: "A delivery with this name and other contents was already added.",
+      meaning:
+        "A delivery with this name was already imported, but with different items, quantities or locations.",
       facts: { delivery: string, units: integer },
       message: ({ delivery, units, addedAt }) =>
         `The delivery ${JSON.stringify(delivery)} already added ${units} units at ${new Date(addedAt).toISOString()}, and this file has other items, quantities or locations. If these goods arrived separately, give them another name. If the file corrects that delivery, change the stock only by the difference: another name would add all its units again.`,

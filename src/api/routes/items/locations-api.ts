@@ -110,7 +110,8 @@ export const api = featureApi({
     "location-not-selling": {
       ...locationErrorFields,
       status: 422,
-      meaning: "`from` names a location whose stock is not for sale, because it has `sells: false`.",
+      meaning:
+        "The request's `from` asks for units from a location whose stock is not for sale, because it has `sells: false`.",
       message: ({ location }) =>
         `The location ${quote(location)} holds stock that is not for sale. Name another location, or first transfer the units to one that sells.`,
     },

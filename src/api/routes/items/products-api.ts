@@ -95,7 +95,7 @@ export const api = featureApi({
     }),
     route("PATCH /product-groups/:name", {
       summary:
-        "Rename a product, or set limits, sale dates or retirement for all its variants together. A product's purchase limit applies to the units of all its variants together. The value `null` removes a setting.",
+        "Rename a product, set its limits or sale dates, or retire it so that its variants are no longer sold. A product's purchase limit applies to the units of all its variants together. The value `null` removes a setting.",
       allow: allowOperators("stock"),
       since: stockSince,
       parameter: productPathParameter,

@@ -88,7 +88,7 @@ export const itemRefusals = {
   },
   "not-a-variant": {
     status: 400,
-    meaning: "The change has `options`, but the item belongs to no product.",
+    meaning: "The request sets a variant's `options`, such as its size, but the item belongs to no product.",
     facts: { name: string },
     message: ({ name }) =>
       `${quote(name)} is not a variant, so it cannot have options. Name its product too.`,
@@ -102,7 +102,7 @@ export const itemRefusals = {
   },
   "uses-repeated": {
     status: 422,
-    meaning: "`uses` names an item twice.",
+    meaning: "A bundle's list of components (`uses`) names an item twice.",
     facts: { name: string },
     message: ({ name }) => `The field uses lists ${quote(name)} twice. Add its units up in one entry.`,
   },

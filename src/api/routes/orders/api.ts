@@ -38,7 +38,7 @@ import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
 
 const sellOrderDocsNote =
-  "In an order of type `sell`, the customer sells units to the market. If the market runs with `--guard-sells`, such an order needs both scopes `checkout` and `stock`.";
+  "A customer can also sell units to the market, with an order of type `sell`. Such an order adds stock, so a market that runs with `--guard-sells` requires the scope `stock` for it, as well as `checkout`.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
@@ -134,7 +134,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. If the market's access is `open`, callers without a key can read orders. If that market has a token in `BAZAAR_TOKEN` or `data/token`, they see an order's `customer` and `reference` only with its secret. You can also send the secret in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. It matters in a market whose access is `open`, and which has a token in `BAZAAR_TOKEN` or `data/token`. There, strangers can read any order, but need its secret to see its `customer` and `reference`. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,
@@ -145,7 +145,7 @@ export const api = featureApi({
     }),
     route("POST /orders/:number/cancel", {
       summary:
-        "Cancel an order, undo its effect on the stock, and record a refund of what is left of its payment. Units that were shipped must be returned first.",
+        "Cancel an order, undo its effect on the stock, and record a refund of the amount that has not been refunded yet. Units that were shipped must be returned first.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,

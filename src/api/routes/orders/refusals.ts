@@ -73,7 +73,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   "invalid-adjustments": {
     status: 422,
     meaning:
-      "The `adjustments` (charges, taxes and discounts) do not fit the order. If you were confirming a hold, its payment was neither accepted nor refused. Correct the adjustments, and try again.",
+      "The `adjustments` (charges, taxes and discounts) do not fit the order. Nothing was ordered. If the buyer has already paid for a hold, this error is no reason to refund them. Correct the adjustments, and try again.",
     facts: { why: string },
     message: ({ why }) =>
       `${adjustmentErrorMessages[why]} Nothing was ordered: correct the adjustments, and send the request again.`,

@@ -229,7 +229,7 @@ export const api = featureApi({
         lists.run(call.http, () => void showOrderToShip(call).catch(failureResponder(call, readTimedOut))),
     }),
     route("POST /to-ship/import", {
-      summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are order and tracking, and optionally location, line, quantity and status. Importing it again changes nothing.`,
+      summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are \`order\` and \`tracking\`, and optionally \`location\`, \`line\`, \`quantity\` and \`status\`. Importing it again changes nothing.`,
       allow: allowOperators("checkout", "fulfill"),
       since: correctionsSince,
       query: {

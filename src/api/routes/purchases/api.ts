@@ -44,7 +44,7 @@ export const api = featureApi({
   routes: [
     route("GET /orders/:number/purchase", {
       summary:
-        "Get the purchase to which an order belongs. Exchanging goods creates a new order, and a purchase is the buyer's original order together with all such new orders. The reply says who owes money, and how much the payment provider should hold after all refunds.",
+        "Get the purchase to which an order belongs. Exchanging goods creates a new order, and a purchase is the buyer's original order together with all such new orders. The reply says who owes money, and how much of the buyer's payments should be left at the payment provider after all refunds.",
       allow: allowOperators("read", "checkout"),
       parameter: orderPathParameter,
       query: {},
@@ -115,7 +115,7 @@ export const api = featureApi({
     route("POST /orders/:number/purchase/outcome", {
       ...orderRouteOptions,
       summary:
-        "Record what your payout program found when it compared a purchase with the payment provider's records. Send the `version` that the purchase had before the program asked the provider.",
+        "Record what your payout program found when it compared a purchase with the payment provider's records. Send the `version` that the purchase had before the program asked the provider, so that Bazaar can refuse an outdated finding.",
       body: outcomeBody,
       changes: { commands: ["record-payout"], counter: orderChangeCounter },
       handle: (call) =>
@@ -136,7 +136,7 @@ export const api = featureApi({
     "purchase-changed": {
       status: 409,
       meaning:
-        "Since you read the purchase (the order with its exchanges), a refund, an exchange, a correction or a payout's outcome was recorded for it.",
+        "The purchase (the order with its exchanges) has changed since you read it, for example through a refund or a payout. Read it again, and check its figures.",
       message:
         "This purchase has changed since it was read, so nothing was recorded. Read it again, check its figures, and send a new request.",
     },

@@ -82,7 +82,7 @@ export const api = featureApi({
   routes: [
     route("GET /reports/sales", {
       summary:
-        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. Revenue and refunds are separate figures: if Monday's order is returned or cancelled on Friday, Monday's revenue falls, and the refund counts for Friday. Payments also count on the day on which they happened.",
+        "Get the revenue, orders and units for each day or hour of a period, and the ten items with the most revenue. The report counts orders of type `buy`. If Monday's order is returned or cancelled on Friday, Monday's revenue falls. The report shows payments and refunds separately from revenue: that order's payment still counts for Monday, and its refund for Friday.",
       allow: allowOperators("read"),
       query: reportQuery,
       reply: data(namedSchema("SalesReport", salesReportSchema)),

@@ -254,7 +254,8 @@ const routes: readonly Route<HoldLimits>[] = [
       ),
   }),
   route("DELETE /waiting-list/:id", {
-    summary: "Leave the waiting list. To decline an offer, release its hold.",
+    summary:
+      "Take a customer off a waiting list. If units were already offered to them, release the hold with the same id instead.",
     allow: waitingListAccess,
     since: salesSince,
     parameter: holdIdPathParameter,

@@ -276,7 +276,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("POST /sales/:name/queue", {
     summary:
-      "Join a sale's queue. Call again with the reply's `ticket` to learn whether the buyer is admitted. Nothing is stored, so the call needs no Idempotency-Key.",
+      "Join a sale's queue. Call again with the reply's `ticket` to learn whether the buyer is admitted. The ticket itself proves the buyer's place, and Bazaar stores nothing, so the call needs no Idempotency-Key.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     since: salesSince,
     isDirect: true,
@@ -324,7 +324,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   saleStateRoute(
     "end",
     "ended",
-    "End a sale for good. What is left of its items can then be bought without a ticket.",
+    "End a sale for good. What is left of its items can then be bought without queueing.",
   ),
 ];
 
@@ -433,7 +433,7 @@ export const api = featureApi({
     },
     "too-many-admissions": {
       status: 409,
-      meaning: "The running sales have together issued presale admissions to 250,000 customers.",
+      meaning: "The running sales have together let 250,000 customers skip the queue, which is the limit.",
       message: `The running sales can issue admissions to at most ${saleLimits.issued} customers. End a past sale, or send the customer to the queue.`,
     },
     "no-presale": {

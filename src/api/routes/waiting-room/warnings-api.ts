@@ -78,7 +78,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         item: parameter(
-          "An item's id. The reply then leaves out the warnings about sales. It lists the cases in which buying a bundle bypasses a component's purchase limits or sale dates, and this item is that bundle or that component.",
+          "An item's id. The reply then has only this item's warnings about bundles, such as a gift set that lets buyers bypass a mug's purchase limit. You get that warning with the id of either the gift set or the mug.",
           queryInteger(1),
         ),
       },

@@ -212,7 +212,8 @@ export const api = featureApi({
     }),
     route("PATCH /webhooks/:id", {
       ...webhookChangeOptions("move-webhook"),
-      summary: "Change a webhook's URL. The new one gets the undelivered changes, with the same secret.",
+      summary:
+        "Change a webhook's URL. Undelivered changes go to the new URL, and the signing secret stays the same.",
       body: addressBody,
       handle: (call) =>
         submitIfAddressAllowed(call, {

@@ -168,7 +168,7 @@ export const api = featureApi({
     route("POST /orders/:number/refunds/reverse", {
       ...orderRouteOptions,
       summary:
-        "Withdraw a refund without replacing it. The shop may then still owe the buyer money for returned goods, so prefer `refunds/correct`.",
+        "Withdraw a recorded refund without replacing it. Returned goods stay returned, so the shop may then owe the buyer money for them. To fix a wrong amount, use `POST /orders/{number}/refunds/correct` instead.",
       body: annotate(object("a reversal", { refundId: integerIn(1), ...orderChangeFields }), {
         title: "RefundReversal",
         examples: [{ refundId: 1 }],
@@ -208,7 +208,7 @@ export const api = featureApi({
     "refund-has-no-part": {
       status: 422,
       meaning:
-        "The refund belongs to a return or a cancellation, so a correction cannot assign it to another part of the order, such as shipping.",
+        "This refund is for returned or cancelled units, so a correction cannot turn it into a refund of something else, such as shipping. Leave out `of` and `line`.",
       message:
         'This refund is for returned or cancelled units, and stays with them. Leave out "of" and "line".',
     },

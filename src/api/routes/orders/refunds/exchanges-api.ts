@@ -102,7 +102,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/exchange", {
       summary:
-        "Return units of an order and place a new order in one step, or do neither. To give the new order to somebody else, send their name as `customer`. The reply is the new order.",
+        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {
@@ -139,7 +139,8 @@ export const api = featureApi({
     },
     "difference-changed": {
       status: 409,
-      meaning: "The exchange has another `differenceMinor` than the request expects.",
+      meaning:
+        "The price difference between the new and the returned goods is not the `differenceMinor` that you sent.",
       facts: { differenceMinor: integer },
       message: ({ differenceMinor }) =>
         `The price difference of this exchange (differenceMinor) is ${differenceMinor}, not the amount in the request, so nothing was exchanged. Send that amount if the buyer agrees, or change the adjustments.`,

@@ -39,7 +39,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/return", {
       summary:
-        "Take back units that a customer has bought, and record their refund. They return to the stock, unless `restock` is false.",
+        "Take back units that a customer has bought, and record a refund for them. The units return to the stock, unless `restock` is false.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,

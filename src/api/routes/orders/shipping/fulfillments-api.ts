@@ -158,13 +158,13 @@ export const api = featureApi({
     "already-fulfilled": {
       status: 409,
       meaning:
-        "An imported table of parcels has a tracking text that one of the order's fulfillments already has.",
+        "A parcel in an imported table is already recorded: one of the order's fulfillments has the same tracking text.",
       message: "The order has a fulfillment with this tracking text already.",
     },
     "tracking-erased": {
       status: 409,
       meaning:
-        "Bazaar cannot tell whether an imported parcel is already recorded, because the order's tracking texts were erased with its customer.",
+        "An import recognises recorded parcels by their tracking texts, but this order's texts were erased with the customer's personal data. If the parcel is not recorded yet, record it by hand.",
       message:
         "The order's tracking texts were erased with its customer, so this parcel may be recorded already. If it is not, mark it as fulfilled manually.",
     },
