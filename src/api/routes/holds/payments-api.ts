@@ -9,11 +9,14 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "Why the payment did not become an order: `contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
+  "Why the payment did not become an order. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold's version or total is not the one that you sent. `paid-twice` means that another payment came first. Any other value is the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
 
-const paymentReferenceField = describe("The payment's reference. Empty if its customer was erased.", string);
+const paymentReferenceField = describe(
+  "In a `payment-refused` change: the reference of the refused payment. Empty if its customer was erased.",
+  string,
+);
 
 export const api = featureApi({
   routes: [],

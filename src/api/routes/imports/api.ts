@@ -29,7 +29,7 @@ const importSummarySchema = namedSchema(
       changed: integer,
       unchanged: integer,
       keptStocks: describe(
-        "The number of rows whose quantity was ignored, so that the item kept its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it.",
+        "The number of rows whose quantity was ignored, because the item already exists and orders may have changed its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it.",
         integer,
       ),
       problemCount: integer,
@@ -65,10 +65,13 @@ const importSummarySchema = namedSchema(
       example: string,
       sheet: sheetSchema,
       delivery: describe(
-        "Set if the file was imported as a delivery.",
+        "Present if the file was imported as a delivery of goods, whose units are added to the stock.",
         reply(
           {
-            name: describe("The delivery's name, spelled as in its first import.", string),
+            name: describe(
+              "The name that you gave this delivery of goods when you first imported it.",
+              string,
+            ),
             units: describe("The units that the delivery adds, or has added earlier.", integer),
             skippedUnits: describe(
               "The units in skipped rows, such as rows of unknown items. To add them later, import only those rows under a new delivery name, because each name adds units only once.",
@@ -83,7 +86,10 @@ const importSummarySchema = namedSchema(
           },
         ),
       ),
-      unknownCount: describe("How many rows `skipUnknown` has skipped.", integer),
+      unknownCount: describe(
+        "How many rows of unknown items were skipped because you sent `skipUnknown`.",
+        integer,
+      ),
       unknownItems: describe(
         `The first ${importLimits.listedUnknown} of the rows that \`skipUnknown\` has skipped.`,
         array(reply({ line: integer }, { name: string, sku: string })),

@@ -52,7 +52,7 @@ const productPathParameter: PathParameter<string> = {
 const productChangeFields = {
   name: optional(
     describe(
-      "A new name. The product keeps its limits and its sale, and earlier purchases still count towards the limits.",
+      "A new name. The product keeps its purchase limits, and stays in any sale that includes it. Earlier purchases still count towards the limits.",
       newName,
     ),
   ),

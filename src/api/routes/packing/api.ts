@@ -62,7 +62,7 @@ const unpaidFields = {
     boolean,
   ),
   unpaidUnknown: describe(
-    "True if the order is not recorded as fully paid, and the unpaid amount is unknown. The flag `unpaid`, which marks a known debt, is then absent.",
+    "True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. The flag `unpaid`, which marks a known debt, is then absent.",
     boolean,
   ),
 };

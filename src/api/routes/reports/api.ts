@@ -59,7 +59,9 @@ const paymentFields = {
   refundedMinor: optionalAmount("Refunds in this period, for orders of any date, minus reversals."),
   netMinor: optionalAmount("Payments minus refunds."),
   taxes: optional(describe("Each tax that was collected or refunded in this period.", array(taxSchema))),
-  unpaidMinor: optionalAmount("With `unpaid=true`: what is still unpaid today of this period's orders."),
+  unpaidMinor: optionalAmount(
+    "With `unpaid=true`: the amount that buyers still owe today for this period's orders.",
+  ),
   unpaidUnknown: optional(
     describe(
       "With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known.",

@@ -61,7 +61,7 @@ const warningReply = namedSchema(
   reply({
     kind: stringEnum(...Object.keys(warningTexts)),
     name: describe(
-      "The sale's name. For `bypassed-terms`, the name of the item whose limits a bundle bypasses.",
+      "The sale's name. In a `bypassed-terms` warning, it is instead the name of an item whose purchase limits or sale dates buyers can avoid by buying a bundle.",
       string,
     ),
     title: string,

@@ -86,7 +86,7 @@ const correctionBody = convert(
     ...partFields,
     reference: optional(
       describe(
-        "The corrected reference. If you leave it out, the refund keeps its old reference, unless you change `paidElsewhere`.",
+        "The corrected reference. If you leave it out, the refund keeps its old reference. However, changing `paidElsewhere` drops the old reference.",
         text,
       ),
     ),
@@ -99,7 +99,7 @@ const correctionBody = convert(
     ),
     freedPaidElsewhere: optional(
       describe(
-        "By default, a return or cancellation pays back only what has not been refunded yet. So if you lower an earlier refund, Bazaar may add an extra refund of what the buyer now lacks. True marks that extra refund as paid outside the payment provider. Default: false.",
+        "If true, any extra refund that this correction causes counts as paid outside the payment provider. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. Correcting the 5.00 to 1.00 then causes an extra refund of the missing 4.00. Default: false.",
         flag,
       ),
     ),

@@ -47,7 +47,7 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If you have already sent Ben's reserved mug to Ada, Ben's parcel takes the mug that was reserved for Ada (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that location's unit has already gone to another buyer, the parcel takes the unit that was reserved for that buyer elsewhere (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
