@@ -13,7 +13,7 @@ import { string } from "./schemas/replies.ts";
 import { createQueryParser, parameter, queryBoolean } from "./schemas/url.ts";
 
 const formatParameter = parameter(
-  "Exports the whole list as a file, instead of one page. This needs the scope `read`. `GET /orders` applies all its filters to the export, and `GET /changes` only `since` and `until`. The export of `GET /items` cannot be filtered, and accepts the scope `stock` too.",
+  "Exports the whole list as a file, instead of one page. This needs the scope `read`. All filters apply to an export of orders. You can also export `GET /changes`, filtered only by `since` and `until`, and `GET /items`, unfiltered. For items, the scope `stock` is accepted too.",
   oneOfWords("csv", "jsonl"),
 );
 
@@ -32,7 +32,7 @@ export const csvStyleParameters = {
     timeZone,
   ),
   raw: parameter(
-    "If true, the CSV export has texts as they were typed, without the protective apostrophe before a leading `=`, `+`, `-` and `@`. Never open such a file in a spreadsheet, which would run buyers' formulas.",
+    "If true, the CSV export has texts as they were typed. Otherwise, Bazaar puts an apostrophe before a leading `=`, `+`, `-` or `@`, so that spreadsheets do not run a buyer's text as a formula. Never open a raw export in a spreadsheet.",
     queryBoolean,
   ),
 };

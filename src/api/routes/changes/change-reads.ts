@@ -59,7 +59,7 @@ export const changeFilters = {
     text,
   ),
   prices: parameter(
-    "With `name`: `include` adds the changes of the item's price, and `only` lists just those price changes.",
+    "Use this with the parameter `name`. `include` lists that item's price changes as well as its stock changes, and `only` lists just its price changes.",
     oneOfWords("include", "only"),
   ),
   wait: parameter(

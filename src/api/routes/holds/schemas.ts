@@ -141,8 +141,11 @@ export const confirmationBody = namedSchema(
   }),
 );
 
-const customerFilter = parameter("Only the holds of this customer.", text);
-const itemNameFilter = parameter("Only holds with units of this item, directly or through a bundle.", text);
+const customerFilter = parameter("Selects only the holds of this customer.", text);
+const itemNameFilter = parameter(
+  "Selects only the holds that contain the item with this name, alone or in a bundle.",
+  text,
+);
 
 export const holdFilters = {
   customer: customerFilter,
@@ -215,7 +218,7 @@ export const holdReply = namedSchema(
         boolean,
       ),
       settled: describe(
-        "True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. Bazaar treats a confirmation as such a payment if the request has the two fields `reference` and `ifExpired` (docs/payments.md).",
+        "True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. You report such a payment by confirming the hold with both `reference` and `ifExpired` (docs/payments.md).",
         boolean,
       ),
       refundDue: describe(

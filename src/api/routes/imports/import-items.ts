@@ -100,11 +100,11 @@ export const importOptions = {
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
-    "What separates the decimals of numbers, if the file does not tell.",
+    "Whether the file writes `12,50` or `12.50`. Send this if Bazaar cannot tell from the file.",
     oneOfWords("comma", "point"),
   ),
   column: repeatedParameter(
-    "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` without a heading says that the file has no such column. Repeat this parameter for each column.",
+    "Says which column of the file has the name, sku, price, quantity and so on. For example, `price=Regular price` reads prices from the column headed `Regular price`, and `price=` says that the file has no such column. Repeat this parameter for each column.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
       const columns = parseUserColumnMapping(values as string[]);
       return typeof columns === "string" ? new Invalid(() => columns) : columns;
@@ -120,11 +120,11 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`: the count differs from the stock at `default`, and may include the units elsewhere. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
+    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`: setting `default` to 8 might count the 5 at `north` twice. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses such a count if this parameter is true, if you send `job`, or if the market runs with `--import-surplus ask`.",
+    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses a count that leaves such extra units if this parameter is true, if you send `job`, or if the market runs with `--import-surplus ask`.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
@@ -135,11 +135,14 @@ export const importOptions = {
 type ImportOptions = ValuesOf<typeof importOptions>;
 
 const choices = describe(
-  "The possible answers, if Bazaar needs you to say how to read the file. Send the file again with the `answer` of one choice.",
+  "The possible answers, if Bazaar needs you to say how to read the file. Pick one, and send the file again with its `answer` as a query parameter.",
   array(
     reply(
       {
-        answer: describe("The value for the parameter `answer`.", string),
+        answer: describe(
+          "To pick this choice, import the file again with this value in the query parameter `answer`.",
+          string,
+        ),
         label: describe("A description of the choice, to show to a person.", string),
       },
       {

@@ -13,7 +13,10 @@ export const tableBody = (example: string): Record<string, Reader> => ({
 
 export const fileWarningSchema = namedSchema("FileWarning", reply({ warning: string }, { line: integer }));
 
-export const sheetSchema = describe("The sheet of a workbook that was read.", string);
+export const sheetSchema = describe(
+  "If the file is a workbook: the name of the sheet that Bazaar read.",
+  string,
+);
 
 export const tableReadingFields = {
   encoding: string,

@@ -71,7 +71,7 @@ const itemPrice = describe("The unit price in the currency's smallest unit, such
 
 const labelFields = (other: Reader<string>, entry: typeof optionalOrNull) => ({
   title: entry(describe("A longer name.", other)),
-  topic: entry(describe("A group, by which items can be listed.", other)),
+  topic: entry(describe("The item's category, by which you can filter the list of items.", other)),
   sku: entry(describe("Your own unique code, such as a barcode.", sku)),
 });
 
@@ -148,13 +148,13 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     name: optional(describe(nameDescription, newName)),
     onHand: optional(
       describe(
-        "For a count: the units on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone.",
+        "The units that you counted on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone.",
         integerIn(0, stockMax),
       ),
     ),
     expected: optional(
       describe(
-        "For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused.",
+        "When you send a counted stock in `onHand`: the location's `quantity` + `held` + `committed` when you began to count. For a bundle with a stock of its own, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused.",
         integerIn(0),
       ),
     ),
@@ -164,7 +164,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
         text,
       ),
     ),
-    product: removableField("The product of which it is a variant (docs/stock.md).", newText),
+    product: removableField("The product of which the item is a variant (docs/stock.md).", newText),
     options: optional(optionsField),
     uses: removableField(
       "A bundle's components: the other items whose stock each sale of this item takes.",

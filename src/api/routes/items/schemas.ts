@@ -52,7 +52,7 @@ export const itemReply = namedSchema(
     },
     {
       volume: describe(
-        "Units that all orders have traded, including cancelled ones. Absent only if sales figures are hidden from the caller.",
+        "The item's units in all orders so far, including cancelled orders. Absent only if sales figures are hidden from the caller.",
         integer,
       ),
       sellVolume: describe(

@@ -34,8 +34,8 @@ const termMeanings: Readonly<Record<TermName, readonly [request: string, reply?:
     "If true, the item's sold units count as `committed` until they are shipped.",
   ],
   unit: [
-    "What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg.",
-    "What one unit is, such as `g`.",
+    "The item's unit of measure, such as `g` for grams. Quantities are integers: sell 300 g, not 0.3 kg.",
+    "The item's unit of measure, such as `g` for grams.",
   ],
 };
 

@@ -40,17 +40,17 @@ const transferKeyMeaning =
 const outcomeFacts = {
   at: timestamp,
   current: describe(
-    "False if the purchase's payments or refunds have changed since the settlement or payout was recorded.",
+    "False if the purchase's payments or refunds have changed since this record was made.",
     boolean,
   ),
   failedMinor: describe(
-    "The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded.",
+    "The total of the refunds that were known to have failed at the payment provider when this record was made.",
     integer,
   ),
 };
 
 export const paidField = describe(
-  "How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. A reference that an exchange copied from the earlier order does not count.",
+  "How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. An exchange's new order can be `unstated` even if it shows a reference that was copied from the old order.",
   stringEnum(...paymentWays, "unstated"),
 );
 
@@ -67,7 +67,7 @@ const payment = reply(
     reference: string,
     unpaidMinor: describe("What the buyer has yet to pay for this order, if anything.", integer),
     unpaidUnknown: describe(
-      "True if the order is not recorded as fully paid, and the unpaid amount is unknown.",
+      "True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference.",
       boolean,
     ),
   },
@@ -86,7 +86,7 @@ export const purchaseReply = namedSchema(
         array(string),
       ),
       unreferencedOrders: describe(
-        "The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out.",
+        "The orders that cost money but have no payment reference, for example because erasing the customer removed it. Orders that are unpaid or were paid outside the provider are left out.",
         array(integer),
       ),
       missingOrders: describe(
@@ -97,20 +97,20 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       providerBalanceMinor: describe(
-        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. The field is absent if `missingOrders` lists an order, if another purchase names one of the same payments, or if staff ever settled the purchase by hand.",
+        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if `missingOrders` lists an order, if another purchase has one of the same payment references, or if staff ever settled the purchase by hand.",
         integer,
       ),
       version: describe(
-        "The position of the latest change to the purchase's payments, refunds or `payout`. It is absent if the market's rules version is too old to record the outcomes of payouts.",
+        "The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts.",
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),
       formerReferences: describe(
-        "The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field.",
+        "The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field.",
         array(string),
       ),
       sharedWith: describe(
-        `Up to ${sharersMax} orders of other purchases that name one of this purchase's payments. The list includes orders that were lost when a backup was restored.`,
+        `Up to ${sharersMax} orders of other purchases that have one of this purchase's payment references. Such an order is listed even if a restore has dropped it.`,
         array(integer),
       ),
       payableMinor: describe(
@@ -118,7 +118,7 @@ export const purchaseReply = namedSchema(
         integer,
       ),
       confirmedMinor: describe(
-        "How much of the refunds that are due through the payment provider (`payableMinor`) your payout program has confirmed as paid out. The program confirms that by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards.",
+        "The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards.",
         integer,
       ),
       settledByHand: describe(
@@ -137,7 +137,10 @@ export const purchaseReply = namedSchema(
           {
             reason: describe(reasonMeaning, stringEnum(...payoutReasons)),
             transferKey: describe(transferKeyMeaning, string),
-            byHand: describe("True if staff recorded this result, and not the payout program.", boolean),
+            byHand: describe(
+              "True if the payout's outcome was recorded by staff instead of the payout program.",
+              boolean,
+            ),
           },
         ),
       ),

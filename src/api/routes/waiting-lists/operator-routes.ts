@@ -28,7 +28,7 @@ const entryRemovalBody = annotate(
 export const operatorRoutes = [
   route("POST /waiting-list/remove", {
     summary:
-      "Remove the entries that match all given conditions, up to 1,000 at once. While `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
+      "Remove the waiting-list entries that match all given conditions, up to 1,000 at once. While the reply's `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
     since: integritySince,
     body: entryRemovalBody,

@@ -157,7 +157,7 @@ export const saleReply = namedSchema(
       ...{ name: string, status: saleStatus, items: array(string), products: array(string) },
       ...{ opensAt: timestamp, admissionSeconds: integer },
       seedHash: describe(
-        "The SHA-256 hash of `seed`, taken as text. It lets anybody check that the seed of the queue's lottery was fixed in advance.",
+        "The SHA-256 hash of the text in `seed`. Once the seed of the queue's lottery is revealed, anybody can use this hash to check that it was fixed in advance.",
         string,
       ),
     },
@@ -170,7 +170,10 @@ export const saleReply = namedSchema(
         "How many admitted buyers have ordered or made a hold. Absent if sales figures are hidden from the caller.",
         integer,
       ),
-      seed: describe("The seed of the queue's lottery, revealed two seconds after the opening.", string),
+      seed: describe(
+        "The random value from which the buyers' places in the queue are drawn. It is revealed two seconds after the sale opens.",
+        string,
+      ),
       ...saleStockFields,
       unitsPerBuyer: describe(
         "How many units an admitted buyer may order or hold, if that is limited.",
@@ -186,7 +189,7 @@ export const saleReply = namedSchema(
       ),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
-        "Seconds until admissions begin. After the opening or a restore, a sale with a long queue waits until all buyers have had time to poll again.",
+        "Seconds until admissions begin. Buyers in a long queue poll rarely. So after the sale opens, or the market is restored, Bazaar admits nobody until all of them have had time to poll again.",
         integer,
       ),
     },
@@ -215,7 +218,7 @@ export const queuePlaceReply = namedSchema(
     {
       opensIn: describe("Seconds until the opening.", decimal),
       rank: describe(
-        "The buyer's rank in the queue, computed from their arrival time and the sale's random `seed`. Buyers with lower ranks are admitted first.",
+        "The buyer's rank in the queue, which depends on when they joined. A lottery decides among those who joined before the opening, or in the same second. Buyers with lower ranks are admitted first.",
         integer,
       ),
       place: describe(

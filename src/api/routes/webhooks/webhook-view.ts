@@ -48,7 +48,7 @@ export const optionMeanings = {
     "The types of event that the webhook sends; by default all. `customer.erased` is sent even if you do not list it.",
   excludeTypes: "The types of event that the webhook never sends.",
   concurrency:
-    "How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. Changes that concern no hold or order, such as price changes, are sent one by one, oldest first. By default, all changes are sent one by one.",
+    "How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. Changes that concern no hold or order, such as price changes, are sent one by one, oldest first. By default, only one delivery runs at a time.",
 } as const;
 
 export const optionFields = {
@@ -85,7 +85,7 @@ export const failureFields = {
   failingSince: timestamp,
   failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
   pending: describe(
-    "Present with `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped.",
+    "Present together with the list `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped.",
     integer,
   ),
 };

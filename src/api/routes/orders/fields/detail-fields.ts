@@ -69,7 +69,7 @@ export const adjustmentsField = list("adjustments", adjustmentSchema, adjustment
 export const metadataChangeField = field<MetadataChange>(
   {
     type: "object",
-    description: `Your own data, as an object whose values are strings. They may take at most ${metadataLimits.bytes} bytes with their keys.`,
+    description: `Your own data, as an object whose values are strings. All keys and values together may take at most ${metadataLimits.bytes} bytes.`,
     maxProperties: metadataLimits.keys,
     propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
     additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },

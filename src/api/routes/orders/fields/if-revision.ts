@@ -40,7 +40,8 @@ const changeTexts: Readonly<Record<string, string>> = {
 export const preconditionRefusals: Views["refusals"] = {
   "order-changed": {
     status: 409,
-    meaning: "The order has changed since `ifRevision`. `changes` has the kinds of change since then.",
+    meaning:
+      "The order has changed since the revision that you sent as `ifRevision`. `changes` lists the kinds of change since then.",
     facts: { revision: integer, changes: array(string) },
     message({ revision, changes }) {
       const what =

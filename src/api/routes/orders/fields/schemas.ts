@@ -86,7 +86,7 @@ export const purchaseRequiredFields = {
 };
 export const purchaseOptionalFields = {
   name: describe(
-    "The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`.",
+    "The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead.",
     string,
   ),
   quantity: integer,
@@ -164,7 +164,7 @@ const refundInFeedFields = {
   ),
 };
 const paidElsewhereMinor = describe(
-  "The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0.",
+  "The refund's amount, if it was paid outside the payment provider. `refundMinor` is then 0, so that your programs do not count this money as the provider's.",
   integer,
 );
 
@@ -182,7 +182,7 @@ const refundOptionalFields = {
   line: integer,
   corrects: describe("The `refundId` of the refund that this one replaces.", integer),
   freedBy: describe(
-    "A refund that was too high can make a later return or cancellation pay back too little. When you correct the wrong refund, Bazaar adds an extra refund of the missing amount. Only that extra refund has this field, which is the correction's `refundId`.",
+    "If Bazaar added this refund because of a correction: that correction's `refundId`. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. If you then correct the 5.00 to 1.00, Bazaar adds a refund of the missing 4.00.",
     integer,
   ),
 };
@@ -195,7 +195,7 @@ const orderReturnSchema = namedSchema(
       ...returnDestinationFields,
       ...refundCommonFields,
       overpaidMinor: describe(
-        "How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250. If the field is absent, its value is 0.",
+        "How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250 (cents). If the field is absent, its value is 0.",
         integer,
       ),
     },
@@ -221,7 +221,7 @@ export const balanceReply = namedSchema(
     {
       amountMinor: describe("What the buyer or the shop owes. It is positive.", integer),
       providerRefundsMinor: describe(
-        "The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. `owedBy` and `amountMinor` assume that exactly this total was refunded.",
+        "The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total.",
         integer,
       ),
     },
@@ -249,7 +249,7 @@ export const orderOptionalFields = {
     integer,
   ),
   refundMinor: describe(
-    "The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider.",
+    "The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again.",
     integer,
   ),
   refundId: describe("The id of the cancellation's refund.", integer),
@@ -276,7 +276,7 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field is absent while no refund affects those units, in which case a return refunds what was paid for them. A cancelled order never has it.",
+    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). Until a refund affects those units, the field is absent, and a return refunds what was paid for them. A cancelled order never has this field.",
     array(integer),
   ),
   owedMinor: describe(
@@ -302,7 +302,7 @@ export const orderOptionalFields = {
   ),
   metadata: metadataReply,
   payoutNote: describe(
-    "The note that a program which pays out refunds has left in the order's `metadata.payout`. A value that the order already had when it was placed is ignored, because the buyer may have written it.",
+    "A copy of the order's `metadata.payout`, where a payout program can describe a problem for staff. A value that was already there when the order was placed is not copied, because the buyer may have written it.",
     string,
   ),
   holdReference: describe(
@@ -386,12 +386,12 @@ export const placedOrderReply = namedSchema(
       ...purchaseOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe(
-        "When the order was cancelled. This field and `returns` appear only if you confirm a hold again, and send `ifExpired` in that later request. The reply then shows the existing order, which may have changed meanwhile.",
+        "When the order was cancelled. A new order has neither this field nor `returns`. But if you confirm an already confirmed hold with `ifExpired`, the reply shows the existing order, which may have been cancelled or returned since.",
         timestamp,
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. It is present only if the market has a token in `BAZAAR_TOKEN` or `data/token`.",
+        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. The field is present only if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`.",
         secret,
       ),
     },
@@ -409,20 +409,20 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). After a correction, Bazaar also warns of other refunds that now count for the wrong thing, such as shipping instead of a mug.",
+      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). After a correction, Bazaar also warns of the refunds that it lists in `misallocated`.",
       array(string),
     ),
     misallocated: describe(
-      "In the reply to a correction: other refunds that now count for the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake).",
+      "In the reply to a correction: other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake).",
       array(
         reply(
           {
             refundId: describe(
-              "The listed refund's id. Correct that refund with `reallocate: true`, so that it counts for what you meant to refund.",
+              "The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`.",
               integer,
             ),
             amountMinor: describe(
-              "How much of the listed refund `reallocate: true` would move, for example from the shipping to a mug.",
+              "How much of the refund is recorded against the wrong part of the order, such as the shipping instead of a mug.",
               integer,
             ),
           },

@@ -192,7 +192,7 @@ export function linesSchema(side: Side): Reader {
  */
 export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] {
   const selling =
-    "Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.";
+    "Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).";
   const ofSide =
     side === "buy"
       ? { type: optional(oneOfWords(side)), ...purchaseFields }

@@ -31,7 +31,7 @@ export const orderConditions = {
   ),
   customer: parameter("Only the results for this customer.", text),
   reference: parameter(
-    "Only orders that have this reference, were placed with it, or came from a hold with it.",
+    "Only orders that have this reference now, had it when they were placed, or came from a hold that had it.",
     text,
   ),
   q: parameter(
