@@ -116,7 +116,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "A log in etcd or PostgreSQL has limited room for entries that are not archived yet. The leader reports the fraction of that room in use. Above 1, Bazaar deletes the oldest of these entries without waiting for the archive. Losing all hosts could then lose orders.",
+    help: "Bazaar limits the room that entries may take in etcd or PostgreSQL while they wait to be archived. The leader reports the fraction of that room in use. Above 1, Bazaar deletes the oldest of these entries without waiting for the archive. Losing all hosts could then lose orders.",
   },
   bazaar_archive_failing: {
     type: "gauge",
@@ -133,7 +133,7 @@ const replicaFamilies = {
   bazaar_archive_warnings: { type: "gauge", help: "Warnings that await `bazaar archive acknowledge`." },
   bazaar_archive_gaps: {
     type: "gauge",
-    help: "Number of gaps in the archived log between full copies. The market cannot be restored to a moment within a gap.",
+    help: "Number of gaps in the archived log between full copies. The market cannot be restored to a moment between the start of a gap and the next full copy.",
   },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {

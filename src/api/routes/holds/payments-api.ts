@@ -9,7 +9,7 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "Why the payment did not become an order. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold's version or total is not the one that you sent. `paid-twice` means that another payment came first. Any other value is the reason of the error that a new order would have got, such as `insufficient-stock`.",
+  "Why the payment did not become an order. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold's version or total is not the one that you sent, or that you sent no `version` for a changed hold. `paid-twice` means that another payment came first. Any other value is the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
 

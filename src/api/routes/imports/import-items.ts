@@ -120,7 +120,7 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`: setting `default` to 8 might count the 5 at `north` twice. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
+    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`. The count differs from the stock at `default`, and setting that stock to 8 might count the 5 at `north` twice. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
