@@ -15,8 +15,8 @@ import type { WriteAheadLog } from "../wal/write-ahead-log.ts";
 import { clearBehindMark, writeBehindMark } from "./behind-mark.ts";
 
 /**
- * A replica may not lead once its backlog of committed but unapplied entries reaches `most`. It may lead again when the
- * backlog falls below `again`.
+ * A replica may not lead once its backlog of committed but unapplied entries reaches `most`. To lead again, it also needs
+ * fewer than `again` entries waiting behind its current batch. That batch alone can exceed `again` under a steady load.
  */
 const applyLagLimits = { most: 1_000, again: 100 } as const;
 /** The approximate size limit, in bytes, of one batch of entries that `committed` yields. */
@@ -37,6 +37,8 @@ export interface ReaderOwner {
 export class CommittedEntryReader {
   readonly #owner: ReaderOwner;
   #nextIndex: LogIndex;
+  /** The size of the batch that the consumer is applying. While it catches up, one batch can take seconds. */
+  #applyingCount = 0;
   #snapshotNeededThrough: LogIndex | undefined;
   #behindMarkWrite: Promise<boolean> | undefined;
   #moreEntriesAvailable: PromiseWithResolvers<void> = Promise.withResolvers();
@@ -63,10 +65,11 @@ export class CommittedEntryReader {
    */
   get keepsUp(): boolean {
     const { delivered, stateMachineReady } = this.#owner.raft;
-    const lag = delivered + 1 - this.#nextIndex;
+    const waiting = delivered + 1 - this.#nextIndex;
     return (
       this.#snapshotNeededThrough === undefined &&
-      lag < (stateMachineReady ? applyLagLimits.most : applyLagLimits.again)
+      waiting + this.#applyingCount < applyLagLimits.most &&
+      (stateMachineReady || waiting < applyLagLimits.again)
     );
   }
 
@@ -95,9 +98,12 @@ export class CommittedEntryReader {
         if (batch.length === 0) continue;
         next = logIndex(next + batch.length);
         this.#nextIndex = next;
+        this.#applyingCount = batch.length;
         yield batch.map((entry) => this.#committedEntry(entry));
+        this.#applyingCount = 0;
       }
     } finally {
+      this.#applyingCount = 0;
       this.#reading = false;
     }
   }
