@@ -91,7 +91,7 @@ export const api = featureApi({
           {
             next: string,
             unshipped: describe(
-              "The numbers of the erased orders that are paid and still have units to ship.",
+              "The numbers of the erased orders that still have units to ship.",
               array(integer),
             ),
           },
