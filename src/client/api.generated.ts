@@ -11,7 +11,7 @@ export interface components {
             readonly quantity: number;
             /** @description Units reserved by holds. */
             readonly held: number;
-            /** @description Units that all orders have traded, including cancelled ones. Absent only if sales figures are hidden from the caller. */
+            /** @description The item's units in all orders so far, including cancelled orders. Absent only if sales figures are hidden from the caller. */
             readonly volume?: number;
             /** @description The part of `volume` that customers sold to the market. It is present only if the market takes sell orders, and the item was first ordered under rules version 12 or later. */
             readonly sellVolume?: number;
@@ -47,7 +47,7 @@ export interface components {
             readonly committed?: number;
             /** @description Units on the shelf: available, held and committed ones. This field is present whenever `committed` is present. */
             readonly onHand?: number;
-            /** @description What one unit is, such as `g`. */
+            /** @description The item's unit of measure, such as `g` for grams. */
             readonly unit?: string;
             readonly product?: string;
             readonly options?: {
@@ -100,7 +100,7 @@ export interface components {
             readonly name: string;
             /** @description A longer name. */
             readonly title?: string;
-            /** @description A group, by which items can be listed. */
+            /** @description The item's category, by which you can filter the list of items. */
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
@@ -155,7 +155,7 @@ export interface components {
             readonly coversBundles?: boolean | null;
             /** @description If true, units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
-            /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
+            /** @description The item's unit of measure, such as `g` for grams. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
@@ -172,19 +172,19 @@ export interface components {
             readonly delta?: number;
             /** @description A longer name. */
             readonly title?: string;
-            /** @description A group, by which items can be listed. */
+            /** @description The item's category, by which you can filter the list of items. */
             readonly topic?: string;
             /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
             /** @description The item's name, which must be unique and not only digits. If you rename the item, existing orders keep its old name. */
             readonly name?: string;
-            /** @description For a count: the units on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone. */
+            /** @description The units that you counted on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone. */
             readonly onHand?: number;
-            /** @description For a count: the location's `quantity` + `held` + `committed` when you began to count. For an item with `uses`, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
+            /** @description When you send a counted stock in `onHand`: the location's `quantity` + `held` + `committed` when you began to count. For a bundle with a stock of its own, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
             readonly expected?: number;
             /** @description The location whose stock `delta` or `onHand` changes. If you leave it out, the location named `default` is used. */
             readonly location?: string;
-            /** @description The product of which it is a variant (docs/stock.md). `null` removes it. */
+            /** @description The product of which the item is a variant (docs/stock.md). `null` removes it. */
             readonly product?: string | null;
             readonly options?: {
                 readonly [key: string]: string;
@@ -225,7 +225,7 @@ export interface components {
             readonly coversBundles?: boolean | null;
             /** @description If true, units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
             readonly requiresShipping?: boolean | null;
-            /** @description What one unit is, such as `g`. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
+            /** @description The item's unit of measure, such as `g` for grams. Quantities are integers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
@@ -246,7 +246,7 @@ export interface components {
             readonly currency: string;
             /** Format: date-time */
             readonly at: string;
-            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -255,7 +255,7 @@ export interface components {
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
             /** @description What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`. */
             readonly grandTotalMinor?: number;
-            /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider. */
+            /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again. */
             readonly refundMinor?: number;
             /** @description The id of the cancellation's refund. */
             readonly refundId?: number;
@@ -275,7 +275,7 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). The field is absent while no refund affects those units, in which case a return refunds what was paid for them. A cancelled order never has it. */
+            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). Until a refund affects those units, the field is absent, and a return refunds what was paid for them. A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price. */
             readonly owedMinor?: number;
@@ -288,7 +288,7 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description The note that a program which pays out refunds has left in the order's `metadata.payout`. A value that the order already had when it was placed is ignored, because the buyer may have written it. */
+            /** @description A copy of the order's `metadata.payout`, where a payout program can describe a problem for staff. A value that was already there when the order was placed is not copied, because the buyer may have written it. */
             readonly payoutNote?: string;
             /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
@@ -320,13 +320,13 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar can take that as the corrected amount, and drop the other 2.50 (docs/reference/reversals.md). After a correction, Bazaar also warns of other refunds that now count for the wrong thing, such as shipping instead of a mug. */
+            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). After a correction, Bazaar also warns of the refunds that it lists in `misallocated`. */
             readonly warnings?: readonly string[];
-            /** @description In the reply to a correction: other refunds that now count for the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
+            /** @description In the reply to a correction: other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
-                /** @description The listed refund's id. Correct that refund with `reallocate: true`, so that it counts for what you meant to refund. */
+                /** @description The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`. */
                 readonly refundId: number;
-                /** @description How much of the listed refund `reallocate: true` would move, for example from the shipping to a mug. */
+                /** @description How much of the refund is recorded against the wrong part of the order, such as the shipping instead of a mug. */
                 readonly amountMinor: number;
                 /** @description If this refund was credited towards an exchange: the number of the new order. Such a refund cannot be corrected. */
                 readonly exchangedFor?: number;
@@ -352,7 +352,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -391,7 +391,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -428,7 +428,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -456,7 +456,7 @@ export interface components {
             /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
@@ -464,7 +464,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -474,7 +474,7 @@ export interface components {
             /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
@@ -482,7 +482,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -490,7 +490,7 @@ export interface components {
             /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock, and only some markets allow it.
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
@@ -498,7 +498,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -556,7 +556,7 @@ export interface components {
              * @description The deadline for confirming the hold.
              */
             readonly expiresAt: string;
-            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines, and may be absent if the request used `lines`. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -569,7 +569,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. Bazaar treats a confirmation as such a payment if the request has the two fields `reference` and `ifExpired` (docs/payments.md). */
+            /** @description True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. You report such a payment by confirming the hold with both `reference` and `ifExpired` (docs/payments.md). */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
@@ -593,7 +593,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -616,7 +616,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -637,7 +637,7 @@ export interface components {
             readonly reference?: string;
             /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -670,7 +670,7 @@ export interface components {
             }[];
             /** @description The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused. */
             readonly grandTotalMinor?: number;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -696,14 +696,14 @@ export interface components {
             readonly types?: readonly string[];
             /** @description The types of event that the webhook never sends. */
             readonly excludeTypes?: readonly string[];
-            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. Changes that concern no hold or order, such as price changes, are sent one by one, oldest first. By default, all changes are sent one by one. */
+            /** @description How many deliveries may run at once. The changes of one hold and its order still arrive in sequence. Changes that concern no hold or order, such as price changes, are sent one by one, oldest first. By default, only one delivery runs at a time. */
             readonly concurrency?: number;
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description Present with `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped. */
+            /** @description Present together with the list `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped. */
             readonly pending?: number;
             /** @description Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
@@ -722,7 +722,7 @@ export interface components {
             readonly added: number;
             readonly changed: number;
             readonly unchanged: number;
-            /** @description The number of rows whose quantity was ignored, so that the item kept its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it. */
+            /** @description The number of rows whose quantity was ignored, because the item already exists and orders may have changed its stock. To apply such quantities, import with `job=count`, which replaces the stock, or `job=receive`, which adds to it. */
             readonly keptStocks: number;
             readonly problemCount: number;
             /** @description The number of rows that were skipped because they describe no item, such as rows with only a picture. `warnings` gives the reasons. */
@@ -755,11 +755,11 @@ export interface components {
             /** @description Headings of the columns that were not read. */
             readonly ignoredColumns: readonly string[];
             readonly example?: string;
-            /** @description The sheet of a workbook that was read. */
+            /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
-            /** @description Set if the file was imported as a delivery. */
+            /** @description Present if the file was imported as a delivery of goods, whose units are added to the stock. */
             readonly delivery?: {
-                /** @description The delivery's name, spelled as in its first import. */
+                /** @description The name that you gave this delivery of goods when you first imported it. */
                 readonly name: string;
                 /** @description The units that the delivery adds, or has added earlier. */
                 readonly units: number;
@@ -768,7 +768,7 @@ export interface components {
                 /** @description When an earlier request added this delivery. If the field is present, this request added nothing. */
                 readonly alreadyAddedAt?: string;
             };
-            /** @description How many rows `skipUnknown` has skipped. */
+            /** @description How many rows of unknown items were skipped because you sent `skipUnknown`. */
             readonly unknownCount?: number;
             /** @description The first 10000 of the rows that `skipUnknown` has skipped. */
             readonly unknownItems?: readonly {
@@ -788,7 +788,7 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, although its shelf has lost nothing. To make up for that, `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`. */
+            /** @description A correction for units that were shipped from another location than the one that reserved them. Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, but it is south's shelf that loses the mug. So `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`. */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
@@ -953,7 +953,7 @@ export interface components {
          *     }
          */
         readonly ProductChange: {
-            /** @description A new name. The product keeps its limits and its sale, and earlier purchases still count towards the limits. */
+            /** @description A new name. The product keeps its purchase limits, and stays in any sale that includes it. Earlier purchases still count towards the limits. */
             readonly name?: string;
             /** @description If true, the item cannot be ordered, and is left out of lists. Its existing orders and holds stay valid. `null` removes it. */
             readonly retired?: boolean | null;
@@ -1033,9 +1033,9 @@ export interface components {
          *     }
          */
         readonly HoldRelease: {
-            /** @description Only the holds of this customer. */
+            /** @description Selects only the holds of this customer. */
             readonly customer?: string;
-            /** @description Only holds with units of this item, directly or through a bundle. */
+            /** @description Selects only the holds that contain the item with this name, alone or in a bundle. */
             readonly name?: string;
             readonly ids?: readonly string[];
             /** @description If false, the units are written off, instead of going back on sale. */
@@ -1052,13 +1052,13 @@ export interface components {
             /** Format: date-time */
             readonly opensAt: string;
             readonly admissionSeconds: number;
-            /** @description The SHA-256 hash of `seed`, taken as text. It lets anybody check that the seed of the queue's lottery was fixed in advance. */
+            /** @description The SHA-256 hash of the text in `seed`. Once the seed of the queue's lottery is revealed, anybody can use this hash to check that it was fixed in advance. */
             readonly seedHash: string;
             /** @description How many buyers were let in. Absent only if sales figures are hidden from the caller. */
             readonly admitted?: number;
             /** @description How many admitted buyers have ordered or made a hold. Absent if sales figures are hidden from the caller. */
             readonly buyers?: number;
-            /** @description The seed of the queue's lottery, revealed two seconds after the opening. */
+            /** @description The random value from which the buyers' places in the queue are drawn. It is revealed two seconds after the sale opens. */
             readonly seed?: string;
             /** @description Units that can be bought now. */
             readonly available?: number;
@@ -1075,7 +1075,7 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
-            /** @description Seconds until admissions begin. After the opening or a restore, a sale with a long queue waits until all buyers have had time to poll again. */
+            /** @description Seconds until admissions begin. Buyers in a long queue poll rarely. So after the sale opens, or the market is restored, Bazaar admits nobody until all of them have had time to poll again. */
             readonly admitsIn?: number;
         };
         /**
@@ -1128,7 +1128,7 @@ export interface components {
             readonly held: number;
             /** @description Seconds until the opening. */
             readonly opensIn?: number;
-            /** @description The buyer's rank in the queue, computed from their arrival time and the sale's random `seed`. Buyers with lower ranks are admitted first. */
+            /** @description The buyer's rank in the queue, which depends on when they joined. A lottery decides among those who joined before the opening, or in the same second. Buyers with lower ranks are admitted first. */
             readonly rank?: number;
             /** @description The buyer's estimated place in the queue, where 1 is the next to be admitted. */
             readonly place?: number;
@@ -1215,7 +1215,7 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
-                /** @description With `unpaid=true`: what is still unpaid today of this period's orders. */
+                /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
                 readonly unpaidMinor?: number;
                 /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
                 readonly unpaidUnknown?: number;
@@ -1260,7 +1260,7 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
-                /** @description With `unpaid=true`: what is still unpaid today of this period's orders. */
+                /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
                 readonly unpaidMinor?: number;
                 /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
                 readonly unpaidUnknown?: number;
@@ -1327,7 +1327,7 @@ export interface components {
             };
             /** @description True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field. */
             readonly unpaid?: boolean;
-            /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. The flag `unpaid`, which marks a known debt, is then absent. */
+            /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. The flag `unpaid`, which marks a known debt, is then absent. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
@@ -1357,7 +1357,7 @@ export interface components {
             };
             /** @description Headings of the columns that were not read. */
             readonly ignoredColumns: readonly string[];
-            /** @description The sheet of a workbook that was read. */
+            /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
         };
         readonly Purchase: {
@@ -1365,14 +1365,14 @@ export interface components {
             readonly orders: readonly number[];
             /** @description The distinct payment references of the purchase's orders, oldest first. */
             readonly references: readonly string[];
-            /** @description The orders that cost money but have no payment reference, for example after an erasure. Orders that are unpaid or were paid outside the provider are left out. */
+            /** @description The orders that cost money but have no payment reference, for example because erasing the customer removed it. Orders that are unpaid or were paid outside the provider are left out. */
             readonly unreferencedOrders: readonly number[];
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative. The field is absent if `missingOrders` lists an order, if another purchase names one of the same payments, or if staff ever settled the purchase by hand. */
+            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if `missingOrders` lists an order, if another purchase has one of the same payment references, or if staff ever settled the purchase by hand. */
             readonly providerBalanceMinor?: number;
-            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. It is absent if the market's rules version is too old to record the outcomes of payouts. */
+            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts. */
             readonly version?: number;
             /** @description How each order was paid. */
             readonly payments?: readonly {
@@ -1380,31 +1380,31 @@ export interface components {
                 /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
-                 * @description How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. A reference that an exchange copied from the earlier order does not count.
+                 * @description How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. An exchange's new order can be `unstated` even if it shows a reference that was copied from the old order.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
                 /** @description What the buyer has yet to pay for this order, if anything. */
                 readonly unpaidMinor?: number;
-                /** @description True if the order is not recorded as fully paid, and the unpaid amount is unknown. */
+                /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. */
                 readonly unpaidUnknown?: boolean;
             }[];
-            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. A refund may already have been sent to these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
+            /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
-            /** @description Up to 20 orders of other purchases that name one of this purchase's payments. The list includes orders that were lost when a backup was restored. */
+            /** @description Up to 20 orders of other purchases that have one of this purchase's payment references. Such an order is listed even if a restore has dropped it. */
             readonly sharedWith?: readonly number[];
             /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable. */
             readonly payableMinor?: number;
-            /** @description How much of the refunds that are due through the payment provider (`payableMinor`) your payout program has confirmed as paid out. The program confirms that by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
+            /** @description The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
             /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
+                /** @description False if the purchase's payments or refunds have changed since this record was made. */
                 readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when this record was made. */
                 readonly failedMinor: number;
             };
             /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
@@ -1419,9 +1419,9 @@ export interface components {
                 readonly position: number;
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
+                /** @description False if the purchase's payments or refunds have changed since this record was made. */
                 readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when this record was made. */
                 readonly failedMinor: number;
                 /**
                  * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
@@ -1430,7 +1430,7 @@ export interface components {
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
                 /** @description The idempotency key of a refund that may still be under way at the payment provider. Your payout program must reuse this key when it next asks the provider to refund this purchase, so that the buyer is not paid twice. */
                 readonly transferKey?: string;
-                /** @description True if staff recorded this result, and not the payout program. */
+                /** @description True if the payout's outcome was recorded by staff instead of the payout program. */
                 readonly byHand?: boolean;
             };
             /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
@@ -1462,13 +1462,13 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee" | "order";
             /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description The corrected reference. If you leave it out, the refund keeps its old reference, unless you change `paidElsewhere`. */
+            /** @description The corrected reference. If you leave it out, the refund keeps its old reference. However, changing `paidElsewhere` drops the old reference. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
-            /** @description By default, a return or cancellation pays back only what has not been refunded yet. So if you lower an earlier refund, Bazaar may add an extra refund of what the buyer now lacks. True marks that extra refund as paid outside the payment provider. Default: false. */
+            /** @description If true, any extra refund that this correction causes counts as paid outside the payment provider. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. Correcting the 5.00 to 1.00 then causes an extra refund of the missing 4.00. Default: false. */
             readonly freedPaidElsewhere?: boolean;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
@@ -1511,7 +1511,7 @@ export interface components {
         readonly SaleWarning: {
             /** @enum {string} */
             readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms";
-            /** @description The sale's name. For `bypassed-terms`, the name of the item whose limits a bundle bypasses. */
+            /** @description The sale's name. In a `bypassed-terms` warning, it is instead the name of an item whose purchase limits or sale dates buyers can avoid by buying a bundle. */
             readonly name: string;
             readonly title: string;
             readonly meaning: string;
@@ -1535,7 +1535,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If you have already sent Ben's reserved mug to Ada, Ben's parcel takes the mug that was reserved for Ada (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that location's unit has already gone to another buyer, the parcel takes the unit that was reserved for that buyer elsewhere (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
             /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. If you list any units of an order's line, list all that the parcel has of that line, including a bundle's components. The other lines are sent from `location`. */
             readonly parts?: readonly {
@@ -1643,7 +1643,7 @@ export interface components {
             readonly reference?: string;
             /** @description The new order's customer. Default: the old order's customer. */
             readonly customer?: string;
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
                 readonly [key: string]: string | null;
             };
@@ -1690,7 +1690,7 @@ export interface components {
          *     }
          */
         readonly OrderChange: {
-            /** @description Your own data, as an object whose values are strings. They may take at most 2048 bytes with their keys. */
+            /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata: {
                 readonly [key: string]: string | null;
             };
@@ -1787,7 +1787,7 @@ export interface components {
             readonly line?: number;
             /** @description The `refundId` of the refund that this one replaces. */
             readonly corrects?: number;
-            /** @description A refund that was too high can make a later return or cancellation pay back too little. When you correct the wrong refund, Bazaar adds an extra refund of the missing amount. Only that extra refund has this field, which is the correction's `refundId`. */
+            /** @description If Bazaar added this refund because of a correction: that correction's `refundId`. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. If you then correct the 5.00 to 1.00, Bazaar adds a refund of the missing 4.00. */
             readonly freedBy?: number;
             /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
@@ -1852,7 +1852,7 @@ export interface components {
             readonly correctedBy?: number;
             /** @description True if this refund was paid without the payment provider. */
             readonly paidElsewhere?: boolean;
-            /** @description How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250. If the field is absent, its value is 0. */
+            /** @description How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250 (cents). If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;
         };
         readonly Balance: {
@@ -1863,7 +1863,7 @@ export interface components {
             readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
             /** @description What the buyer or the shop owes. It is positive. */
             readonly amountMinor?: number;
-            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. `owedBy` and `amountMinor` assume that exactly this total was refunded. */
+            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
             readonly providerRefundsMinor?: number;
         };
         readonly LineToBuy: {
@@ -1912,9 +1912,9 @@ export interface components {
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
-            /** @description The possible answers, if Bazaar needs you to say how to read the file. Send the file again with the `answer` of one choice. */
+            /** @description The possible answers, if Bazaar needs you to say how to read the file. Pick one, and send the file again with its `answer` as a query parameter. */
             readonly choices?: readonly {
-                /** @description The value for the parameter `answer`. */
+                /** @description To pick this choice, import the file again with this value in the query parameter `answer`. */
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
