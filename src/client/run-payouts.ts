@@ -103,13 +103,14 @@ export async function runPayouts(
   }
 
   async function retry(): Promise<void> {
+    const retried = new Set(waiting.keys());
     try {
-      const retried = new Set(waiting.keys());
       for (const order of retried) await pay(order);
       for await (const orders of unfinishedTransfers(market))
         if (orders[0] !== undefined && !orders.some((order) => retried.has(order))) await pay(orders[0]);
     } finally {
-      retryAfter(waiting.size > 0 ? 2 * pauseMs : retryMs);
+      if (waiting.size === 0) retryAfter(retryMs);
+      else retryAfter(retried.size > 0 ? 2 * pauseMs : firstRetryMs);
     }
   }
 

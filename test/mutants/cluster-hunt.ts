@@ -56,7 +56,7 @@ async function findFailingSeed(
 ): Promise<HuntResult> {
   const began = performance.now();
   const said = await runSimulationWithMutant(mutant, from, histories);
-  // Wall time approximates processor time, because one CPU-bound process runs at a time.
+  // Wall time approximates processor time, as long as each worker has a processor of its own.
   const cpuSeconds = (performance.now() - began) / 1_000;
   const [, seed, by = ""] = /--seed (\d+) .*# (.*)$/m.exec(said) ?? [];
   if (seed === undefined) return { seeds: histories, caught: undefined, cpuSeconds };

@@ -143,6 +143,10 @@ test("while a 500 may still be paid, no other refund makes the program pay, and 
 test("a payout that overlaps another program's is retried soon, and then at doubling intervals", async (t) => {
   const { buy, start, market, provider, errors, disk } = await openShop(t);
   const [order, other] = [await buy(), await buy()];
+  let nowMs = Math.ceil(performance.now());
+  t.mock.method(performance, "now", () => nowMs);
+  const step = start({ retryMs: 10_000 });
+  await step();
   await order.refund(10);
   // This program pauses after Stripe has paid, and before it releases its key.
   const overlapping = stepwise((pause) => {
@@ -151,9 +155,6 @@ test("a payout that overlaps another program's is retried soon, and then at doub
   });
   await overlapping();
   await order.refund(5);
-  let nowMs = Math.ceil(performance.now());
-  t.mock.method(performance, "now", () => nowMs);
-  const step = start({ retryMs: 10_000 });
   await step();
   const retriedAfter = async (ms: number): Promise<boolean> => {
     const before = errors.length;
@@ -163,7 +164,7 @@ test("a payout that overlaps another program's is retried soon, and then at doub
     await step();
     return errors.length > before;
   };
-  for (const pauseMs of [2_000, 4_000, 8_000, 10_000, 10_000])
+  for (const pauseMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000])
     assert.deepEqual(
       [await retriedAfter(pauseMs - 1), await retriedAfter(1)],
       [false, true],
