@@ -55,13 +55,11 @@ async function setUp(t: TestContext, kind: "copy" | "restore" = "copy") {
     assert.equal(await findStartupRefusal(data, world.archive), undefined);
     return await hasWarning(data);
   };
-  const choose = async (action: string): Promise<string | undefined> => {
+  const choose = async (action: string, isInFeed = true): Promise<string | undefined> => {
     const { text, choices, otherChoices = [], choose } = await runRecover(market.path, world.archive);
     assert.deepEqual(choices, []);
-    assert.match(
-      text,
-      /has changes that this market lacks: (.*\d key-|requests that the feed does not show)/,
-    );
+    const lacked = isInFeed ? ".*\\d key-" : "requests that the feed does not show";
+    assert.match(text, new RegExp(`has changes that this market lacks: ${lacked}`));
     return await choose(
       present(
         otherChoices.find((each) => each.action === action),
@@ -88,8 +86,11 @@ for (const kind of ["copy", "restore"] as const)
     assert.match(`${await findStartupRefusal(market.path, world.archive)}`, /has sales that the market/);
   });
 
-for (let seed = testSeed; seed < testSeed + byDepth(2, 2, 12); seed++)
-  test(`new hosts and restored markets warn of other changes until the operator chooses (seed ${seed})`, async (t) => {
+const drawnCases = Array.from({ length: byDepth(2, 2, 6) }, (_, i) => testSeed + i).flatMap((seed) =>
+  ["continue", "acknowledge"].map((decision) => ({ seed, decision })),
+);
+for (const { seed, decision } of drawnCases)
+  test(`new hosts and restored markets warn of other changes until the operator's ${decision} (seed ${seed})`, async (t) => {
     const random = seededRandom(seed);
     const { world, market, other, replaceKey, fork, startWarns, choose } = await setUp(t);
     const replaceHost = async (): Promise<void> => {
@@ -110,7 +111,8 @@ for (let seed = testSeed; seed < testSeed + byDepth(2, 2, 12); seed++)
       await replaceHost();
     };
 
-    if (random() < 0.5) await replaceKey();
+    const isInFeed = random() < 0.5;
+    if (isInFeed) await replaceKey();
     else {
       const office = await BoxOffice.open(other.path);
       await office.commit(request("add-webhook", { url: "https://unseen-in-the-feed.example/" }));
@@ -130,7 +132,7 @@ for (let seed = testSeed; seed < testSeed + byDepth(2, 2, 12); seed++)
       await restore();
       assert.equal(await startWarns(), true);
     }
-    if (random() < 0.5) await replaceHost().then(() => choose("continue"));
+    if (decision === "continue") await replaceHost().then(() => choose(decision, isInFeed));
     else
       assert.match(
         `${(await acknowledgeWarnings(openArchiveNotes(market.path)))[0]?.advice}`,

@@ -150,7 +150,11 @@ test("a payout that overlaps another program's is retried soon, and then at doub
   await order.refund(10);
   // This program pauses after Stripe has paid, and before it releases its key.
   const overlapping = stepwise((pause) => {
-    const refund: typeof provider.refund = (...request) => provider.refund(...request).finally(pause);
+    const refund: typeof provider.refund = async (...request) => {
+      const made = await provider.refund(...request);
+      await pause();
+      return made;
+    };
     return market.payOut(order.number, { ...provider, refund }, { record: true });
   });
   await overlapping();
