@@ -229,7 +229,7 @@ function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
       "Every change",
       (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
     ),
-    "A change's `kind` determines which further fields it has, as the next table shows. Later versions of Bazaar may add kinds. A `change-carried` says that a change from before a restore, such as a refund, was copied into the restored market. Its field `original` contains that change.",
+    "A change's `kind` determines which further fields it has, as the next table shows. Later versions of Bazaar may add kinds.",
     markdownTable(
       ["kind", "fields"],
       [...kindsByFields].map(([fields, kinds]) => [
@@ -285,7 +285,7 @@ function objectsPage(fieldTable: TableWriter): MarkdownBlocks {
   return [
     "# Objects",
     "This page describes the objects in the bodies and replies of [the requests](requests.md). A field with `?` may be absent. Later versions may add fields to replies.",
-    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. A field that several objects share is described once, and the other objects link to that description. If the field has another type in the linking object, that type follows the field's name in parentheses. If a request accepts `null` for a field, sending `null` removes the field's value.",
+    "The type text(128) has up to 128 characters, and list(100) up to 100 elements. Amounts that end in `Minor` are in the currency's smallest unit. A field that several objects share is described once, and the other objects link to that description. Where a shared field has a different type, that type is given in parentheses after the field's name. If a request accepts `null` for a field, sending `null` removes the field's value.",
     "## Common",
     "These fields mean the same in many objects, whose sections link here.",
     ...common,

@@ -65,14 +65,16 @@ const meanings: Readonly<Record<string, string>> = {
   taxableMinor: "The net amount that was taxed.",
   "refundMinor refundedMinor": "The refunded amount.",
   refundId: "The refund's id within its order.",
-  "breakdown refundBreakdown": "How the refund divides into goods, discounts, shipping, fees and taxes.",
+  breakdown: "How the refund divides into goods, discounts, shipping, fees and taxes.",
+  refundBreakdown:
+    "For a cancelled order: how the cancellation's refund divides into goods, discounts, shipping, fees and taxes.",
   goodsMinor: "The part of the refund that is for goods.",
   shippingMinor: "The part of the refund that is for shipping.",
   feeMinor: "The part of the refund that is for fees.",
   taxes: "The part of the refund that is for each tax.",
   "return returns returned": "The units that the customer returns.",
   "PlacedOrder.returns":
-    "The order's returns. A new order has none, but if you confirm a hold again with `ifExpired`, the reply shows the existing order, which may have some.",
+    "The order's returns. This field can appear when you repeat a hold's confirmation with `ifExpired`, because the reply then shows the existing order as it is now.",
   exchange: "Present if an exchange placed the order.",
   creditMinor: "The value of the returned units, which is credited towards this order.",
   fulfillments: "The order's parcels.",

@@ -225,7 +225,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A correction for units that were shipped from another location than the one that reserved them. Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, but it is south's shelf that loses the mug. So `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`.",
+          "A correction for units that were reserved at one location, but shipped from another. To compute the change in a location's `onHand`, add up `quantity`, `held`, `committed`, `aside` and `displaced`. Suppose that a mug is reserved at your north store, but you ship one from the south store. North's shelf is unchanged, so its movement has `committed: -1` and `displaced: 1`. South's shelf loses a mug, so its movement has `displaced: -1`.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

@@ -67,7 +67,7 @@ export const api = featureApi({
   changes: {
     "change-carried": {
       original: describe(
-        "A change of an order, such as a refund or a parcel, that was made before a restore and copied into the restored market. Do not pay that refund or ship that parcel again.",
+        "When you restore a market to an earlier time, Bazaar keeps some later changes of orders, such as refunds and parcels. The feed shows each as a `change-carried`, with the kept change in this field. Do not pay such a refund or ship such a parcel again.",
         changeBeforeRestoreSchema,
       ),
     },

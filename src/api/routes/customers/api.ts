@@ -119,7 +119,7 @@ export const api = featureApi({
         array(integer),
       ),
       changes: describe(
-        "The positions of the feed's earlier changes that showed holds of the customer who was erased. The erasure has removed the customer from those changes.",
+        "Erasing a customer also removes them from the feed's earlier changes about their holds. This field lists the positions of those changes.",
         array(integer),
       ),
     },

@@ -9,7 +9,7 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "Why the payment did not become an order. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold's version or total is not the one that you sent, or that you sent no `version` for a changed hold. `paid-twice` means that another payment came first. Any other value is the reason of the error that a new order would have got, such as `insufficient-stock`.",
+  "Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the version or total in your confirmation does not match the hold. A confirmation without `version` expects version 1. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought.",
   string,
 );
 

@@ -218,7 +218,7 @@ export const holdReply = namedSchema(
         boolean,
       ),
       settled: describe(
-        "True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. You report such a payment by confirming the hold with both `reference` and `ifExpired` (docs/payments.md).",
+        "True if you confirmed the hold with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/payments.md).",
         boolean,
       ),
       refundDue: describe(

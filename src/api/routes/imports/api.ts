@@ -69,7 +69,7 @@ const importSummarySchema = namedSchema(
         reply(
           {
             name: describe(
-              "The name that you gave this delivery of goods when you first imported it.",
+              "Your name for this delivery of goods, as you first sent it in the parameter `delivery`.",
               string,
             ),
             units: describe("The units that the delivery adds, or has added earlier.", integer),

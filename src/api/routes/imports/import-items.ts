@@ -147,7 +147,7 @@ const choices = describe(
       },
       {
         units: describe(
-          "How many units Bazaar would read in total with this choice. For example, if two columns could hold the quantities, each column is a choice, and this is its sum.",
+          "The total of the file's quantities if you pick this choice. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column.",
           integer,
         ),
       },

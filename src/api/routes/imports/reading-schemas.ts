@@ -22,7 +22,7 @@ export const tableReadingFields = {
   encoding: string,
   columns: rawJsonSchema({
     description:
-      "Which of the file's headings Bazaar used for each column that it knows, such as the quantity.",
+      "The columns that were read. Each key is Bazaar's name for a column, and its value is that column's heading in your file.",
     type: "object",
     additionalProperties: string,
   }),

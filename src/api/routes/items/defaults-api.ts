@@ -12,7 +12,7 @@ import { annotate, describe, object, optional } from "../../http/schemas/reader.
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnitsPerBuyerField = describe(
-  "If this field is set, Bazaar limits the units per buyer in each sale that you create without `unitsPerBuyer`. It uses the highest purchase limit of the sale's items, or this number if they have no limits. If the field is not set, such a sale gets no `unitsPerBuyer`.",
+  "The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. Without this setting, `unitsPerBuyer` has no default, even for items with limits.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(

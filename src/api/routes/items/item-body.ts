@@ -154,13 +154,13 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
     ),
     expected: optional(
       describe(
-        "When you send a counted stock in `onHand`: the location's `quantity` + `held` + `committed` when you began to count. For a bundle with a stock of its own, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused.",
+        "The stock that Bazaar showed at the location when you began to count the shelf: `quantity` + `held` + `committed`. Send it together with `onHand`. If the sum has changed since, Bazaar refuses your count. When you count a bundle's own stock, such as gift boxes, use `ownQuantity` in place of `quantity`.",
         integerIn(0),
       ),
     ),
     location: optional(
       describe(
-        "The location whose stock `delta` or `onHand` changes. If you leave it out, the location named `default` is used.",
+        "The location to which `delta` or `onHand` applies. If you leave it out, the location named `default` is used.",
         text,
       ),
     ),

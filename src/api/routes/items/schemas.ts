@@ -77,7 +77,7 @@ export const itemReply = namedSchema(
       ),
       uses: array(reply({ id: integer, name: string, units: integer })),
       ownQuantity: describe(
-        "For a bundle that also has a stock of its own: the units of that stock that are neither held nor sold.",
+        "A bundle can have a stock of its own besides its components, such as a gift set's boxes. This field counts the units of that stock that are neither held nor sold.",
         integer,
       ),
       locations: describe(

@@ -52,7 +52,7 @@ const { metadata, fulfillment, fulfillments, revision } = orderOptionalFields;
 const partsReply = array(reply({ line: integer, ...itemUnitsFields, location: string }, soldSkuField));
 
 const parcelReply = describe(
-  "If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. The field is absent if this location packs nothing, and only supplies components for a bundle that is packed elsewhere.",
+  "If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. A bundle is packed at one location, even if its components are stored at several. The packing location's `parcel` then includes the components from the other locations. A location that only supplies components has no `parcel`.",
   reply({ lines: array(reply({ line: integer, quantity: integer })), parts: partsReply }),
 );
 
@@ -62,7 +62,7 @@ const unpaidFields = {
     boolean,
   ),
   unpaidUnknown: describe(
-    "True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. The flag `unpaid`, which marks a known debt, is then absent.",
+    "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. An order never has both `unpaid` and `unpaidUnknown`.",
     boolean,
   ),
 };
@@ -75,7 +75,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ after you have shipped another order from a location where its units were not reserved (docs/reference/shipping.md#ship-from-several-locations).",
+        "The pick list: which units to take from which location. Pack by the list from a `GET` request, which shows where the units are now. Replies to other requests show where the units were reserved, even if you have since shipped them with another order (docs/reference/shipping.md#ship-from-several-locations).",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),

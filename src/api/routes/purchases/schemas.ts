@@ -31,7 +31,7 @@ const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
 const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).";
 const amountMeaning =
-  "The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons).";
+  "If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons).";
 const failedMinorMeaning =
   "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
@@ -50,7 +50,7 @@ const outcomeFacts = {
 };
 
 export const paidField = describe(
-  "How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. An exchange's new order can be `unstated` even if it shows a reference that was copied from the old order.",
+  "How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. In an exchange, the new order may inherit the old order's reference, but that does not count as recording a payment.",
   stringEnum(...paymentWays, "unstated"),
 );
 
@@ -67,7 +67,7 @@ const payment = reply(
     reference: string,
     unpaidMinor: describe("What the buyer has yet to pay for this order, if anything.", integer),
     unpaidUnknown: describe(
-      "True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference.",
+      "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to.",
       boolean,
     ),
   },
@@ -97,7 +97,7 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       providerBalanceMinor: describe(
-        "What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if `missingOrders` lists an order, if another purchase has one of the same payment references, or if staff ever settled the purchase by hand.",
+        "How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order.",
         integer,
       ),
       version: describe(
@@ -110,11 +110,11 @@ export const purchaseReply = namedSchema(
         array(string),
       ),
       sharedWith: describe(
-        `Up to ${sharersMax} orders of other purchases that have one of this purchase's payment references. Such an order is listed even if a restore has dropped it.`,
+        `The numbers of up to ${sharersMax} orders that do not belong to this purchase, but name one of its payments as their reference. The list can include an order that was lost when the market was restored from a backup.`,
         array(integer),
       ),
       payableMinor: describe(
-        "The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable.",
+        "The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. Anything that the buyer has not yet paid is subtracted. For example, if the buyer still owes 20.00 and you record a refund of 30.00, the provider is to refund 10.00.",
         integer,
       ),
       confirmedMinor: describe(

@@ -34,7 +34,7 @@ const taxSchema = reply(
       boolean,
     ),
     taxable: describe(
-      "The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on.",
+      "The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on.",
       reply({ ...taxAmounts, undetermined }),
     ),
   },
@@ -64,7 +64,7 @@ const paymentFields = {
   ),
   unpaidUnknown: optional(
     describe(
-      "With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known.",
+      "With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe.",
       integer,
     ),
   ),

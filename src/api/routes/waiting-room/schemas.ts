@@ -35,7 +35,7 @@ export const salePathParameter: PathParameter<string> = {
 
 const admissionPacingField = optional(
   describe(
-    "How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.",
+    "How many buyers a sale of several items admits at once. With `total`, the default, it admits as many as the items' combined stock can serve. With `scarcest`, it admits only as many as could each buy `unitsPerBuyer` units of the item that is closest to selling out. One scarce item then slows the whole queue.",
     oneOfWords(...admissionPacingModes),
   ),
 );
@@ -180,7 +180,7 @@ export const saleReply = namedSchema(
         integer,
       ),
       pacing: describe(
-        "How the stock limits the number of admitted buyers: `scarcest` goes by the item that is closest to selling out, and `total` by the combined stock of all items. If the field is absent, the pacing is `total`.",
+        "Whether the sale admits as many buyers as its items' combined stock can serve (`total`), or only as many as its scarcest item can serve (`scarcest`). If the field is absent, the pacing is `total`.",
         stringEnum(...admissionPacingModes),
       ),
       issued: describe(
@@ -189,7 +189,7 @@ export const saleReply = namedSchema(
       ),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
-        "Seconds until admissions begin. Buyers in a long queue poll rarely. So after the sale opens, or the market is restored, Bazaar admits nobody until all of them have had time to poll again.",
+        "Seconds until admissions begin. Bazaar tells the buyers in a large crowd to pause for a long time between polls. After the sale opens or the market is restored, it waits for those pauses to end, so that nobody misses their turn.",
         integer,
       ),
     },

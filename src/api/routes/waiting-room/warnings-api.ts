@@ -61,7 +61,7 @@ const warningReply = namedSchema(
   reply({
     kind: stringEnum(...Object.keys(warningTexts)),
     name: describe(
-      "The sale's name. In a `bypassed-terms` warning, it is instead the name of an item whose purchase limits or sale dates buyers can avoid by buying a bundle.",
+      "The name of the sale or item that the warning is about. Only `bypassed-terms` is about an item: it warns that buyers can get around the item's purchase limits or sale dates by buying it in a bundle.",
       string,
     ),
     title: string,

@@ -85,7 +85,7 @@ export const failureFields = {
   failingSince: timestamp,
   failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
   pending: describe(
-    "Present together with the list `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped.",
+    "The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is.",
     integer,
   ),
 };

@@ -59,7 +59,7 @@ export const returnFields = {
   location: optional(describe("The location for returned units. Default: their original location.", text)),
   missingAt: optional(
     describe(
-      "The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`.",
+      "If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing.",
       text,
     ),
   ),

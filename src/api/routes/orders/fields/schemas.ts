@@ -115,7 +115,7 @@ const returnedUnitsFields = {
 
 const returnDestinationFields = {
   location: describe(
-    "The location to which the units were returned. If the return instead wrote off units that could not be found (`missingAt`), the location that lacked them. Absent if the request named no location.",
+    "The location to which the units were returned. For units that were written off as missing, this is the location that the request named in `missingAt`. Absent if the request named no location.",
     string,
   ),
   refundMinor: describe(
@@ -182,7 +182,7 @@ const refundOptionalFields = {
   line: integer,
   corrects: describe("The `refundId` of the refund that this one replaces.", integer),
   freedBy: describe(
-    "If Bazaar added this refund because of a correction: that correction's `refundId`. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. If you then correct the 5.00 to 1.00, Bazaar adds a refund of the missing 4.00.",
+    "Present if Bazaar added this refund when you corrected an earlier one. The value is the correction's `refundId`. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00.",
     integer,
   ),
 };
@@ -276,11 +276,11 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). Until a refund affects those units, the field is absent, and a return refunds what was paid for them. A cancelled order never has this field.",
+    "For each line, what a return of all its remaining units would refund. The field appears once an earlier refund affects these amounts. Until then, a return refunds what the buyer paid for the units. If reversing a refund has left you owing the buyer money for a line, the line's amount can include that debt (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field.",
     array(integer),
   ),
   owedMinor: describe(
-    "What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price.",
+    "What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price.",
     integer,
   ),
   olderRefundSteps: describe(
@@ -302,7 +302,7 @@ export const orderOptionalFields = {
   ),
   metadata: metadataReply,
   payoutNote: describe(
-    "A copy of the order's `metadata.payout`, where a payout program can describe a problem for staff. A value that was already there when the order was placed is not copied, because the buyer may have written it.",
+    "A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. If the order was placed with that key already in its metadata, the initial value is not shown here, because the buyer may have written it.",
     string,
   ),
   holdReference: describe(
@@ -323,7 +323,7 @@ export const orderOptionalFields = {
       of: describe("The order whose units were returned for this one.", integer),
       creditMinor: integer,
       differenceMinor: describe(
-        "What the buyer has to pay for the new order after the credit. A negative amount is to be refunded to the buyer.",
+        "What the buyer has to pay for the exchange: the new order's total, less the credit for the returned units. A negative amount is to be refunded to the buyer.",
         integer,
       ),
     },
@@ -386,12 +386,12 @@ export const placedOrderReply = namedSchema(
       ...purchaseOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe(
-        "When the order was cancelled. A new order has neither this field nor `returns`. But if you confirm an already confirmed hold with `ifExpired`, the reply shows the existing order, which may have been cancelled or returned since.",
+        "When the order was cancelled. This field can appear when you repeat a hold's confirmation with `ifExpired`, because the reply then shows the existing order as it is now.",
         timestamp,
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "In a market with `open` access, a caller without a key sends this secret to `GET /orders/{number}` to see the order's `customer` and `reference`. The field is present only if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`.",
+        "A secret for reading this order with `GET /orders/{number}`. In a market with `open` access, callers without a key can read any order, but need its secret to see its `customer` and `reference`. The field is present only if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`.",
         secret,
       ),
     },
@@ -409,11 +409,11 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). After a correction, Bazaar also warns of the refunds that it lists in `misallocated`.",
+      "Warnings for staff, of two kinds. One kind describes the refunds that are listed in `misallocated`. The other says that your refund or return has cleared a debt to the buyer (`owedMinor`) without paying all of it. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may take 10.00 to be the right refund for the mug. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md).",
       array(string),
     ),
     misallocated: describe(
-      "In the reply to a correction: other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake).",
+      "When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake).",
       array(
         reply(
           {

@@ -86,7 +86,7 @@ const correctionBody = convert(
     ...partFields,
     reference: optional(
       describe(
-        "The corrected reference. If you leave it out, the refund keeps its old reference. However, changing `paidElsewhere` drops the old reference.",
+        "The corrected reference. If you leave it out, the refund keeps its old reference, unless the correction changes `paidElsewhere`.",
         text,
       ),
     ),
@@ -99,7 +99,7 @@ const correctionBody = convert(
     ),
     freedPaidElsewhere: optional(
       describe(
-        "If true, any extra refund that this correction causes counts as paid outside the payment provider. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. Correcting the 5.00 to 1.00 then causes an extra refund of the missing 4.00. Default: false.",
+        "A correction can make Bazaar add an extra refund. If this field is true, the extra refund counts as paid outside the payment provider. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. Default: false.",
         flag,
       ),
     ),

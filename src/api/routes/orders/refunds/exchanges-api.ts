@@ -55,7 +55,7 @@ const exchangeFields = {
   ),
   offer: optional(
     describe(
-      "The id of the customer's offer from a waiting list. The new order takes the offered units at the offer's prices, and `lines` must match the offer.",
+      "If a waiting list has offered the replacement goods to this customer, send the offer's id here. The new order takes the offered units at the offer's prices, and `lines` must match the offer.",
       field(
         { extends: secret },
         (id) => (typeof id === "string" && parseHash(id)) || mustBe("an offer's id", id),

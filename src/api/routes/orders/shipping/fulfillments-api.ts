@@ -47,13 +47,13 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that location's unit has already gone to another buyer, the parcel takes the unit that was reserved for that buyer elsewhere (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. If you have already shipped that unit with another order, Bazaar takes the other order's reserved unit instead (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
   parts: optional(
     describe(
-      "Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. If you list any units of an order's line, list all that the parcel has of that line, including a bundle's components. The other lines are sent from `location`.",
+      "Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. You may leave out a whole line of the order, which is then shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components.",
       list("parts", pickedPart, requestLimits.partsPerOrder),
     ),
   ),
