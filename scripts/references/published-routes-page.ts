@@ -82,9 +82,9 @@ function methodRows({ line, body: parameters, replies, returnsStatus }: Method):
 const table = (all: readonly (readonly string[])[]): string =>
   markdownTable(["request", "case", "reply"], all);
 
-function describeFile({ name, header, record }: FileLayout): string {
+function describeFile({ name, header, record }: FileLayout, server: string): string {
   const form = typeof record === "string" ? "lines of the form" : "a JSON array with elements of the form";
-  return `This tier's first server stores its data in ${inlineCode(name(1))}. That file contains ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
+  return `The ${server} stores its data in ${inlineCode(name(1))}. That file contains ${header ? `the header ${body(header)}, and ` : ""}${form} ${body(record)}.`;
 }
 
 function systemBlocks(system: DialectName): MarkdownBlocks {
@@ -105,7 +105,8 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
           : `Each ${roleNames[role]} listens on one of the ports ${new Intl.ListFormat("en-GB").format(ports.map(String))}.`,
         pyro &&
           `A Python program calls it with the library PyRO, through ${inlineCode(`Proxy("PYRONAME:${pyro.name}@127.0.0.1:${ports[0]}")`)}.`,
-        files[role] && describeFile(files[role]),
+        files[role] &&
+          describeFile(files[role], ports.length === 1 ? roleNames[role] : `first ${roleNames[role]}`),
         role === "order" && `The first order has the number ${wire.firstNumber}.`,
         role === "frontend" &&
           wire.wrongUrlMessage &&
@@ -125,7 +126,7 @@ function systemBlocks(system: DialectName): MarkdownBlocks {
     `## ${system}`,
     ...roles.flatMap(tierBlocks),
     `### What our tiers add to ${system}`,
-    "Bazaar's tiers also serve the following routes. When they call each other without `--exact`, they use these routes in place of the equivalent published ones above.",
+    "Bazaar's tiers also serve the following routes. By default, they call each other through these routes in place of the equivalent published ones above. If you start them with `--exact`, they use the published routes.",
     table(ownRows),
   ];
 }

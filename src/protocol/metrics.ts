@@ -36,7 +36,7 @@ const commonMetricFamilies = {
 const itemQueryFamilies = {
   bazaar_position: {
     type: "gauge",
-    help: "Position of the last command that the process has applied. The position jumps when the market is restored from a backup.",
+    help: "Position of the last command that the process has applied. After a restore from a backup, it jumps far ahead, so that new commands do not reuse the positions of lost ones.",
   },
   bazaar_lists_waiting: {
     type: "gauge",
@@ -58,7 +58,7 @@ const termMetricFamily = {
 const engineMetricFamily = {
   bazaar_engine_failing: {
     type: "gauge",
-    help: "1 if etcd or PostgreSQL, whichever keeps the log, keeps refusing the process's requests or does not answer them.",
+    help: "1 if the process's requests to the external log (etcd or PostgreSQL) keep being refused or get no answer.",
   },
 } as const;
 
@@ -71,9 +71,13 @@ const supervisorFamilies = {
   bazaar_disk_free_bytes: {
     type: "gauge",
     labels: ["host"],
-    help: "Space that is left on the disk of the host's data.",
+    help: "Free space on the disk that holds the host's data directory.",
   },
-  bazaar_disk_size_bytes: { type: "gauge", labels: ["host"], help: "Size of the disk of the host's data." },
+  bazaar_disk_size_bytes: {
+    type: "gauge",
+    labels: ["host"],
+    help: "Size of the disk that holds the host's data directory.",
+  },
   bazaar_output_dropped_lines_total: {
     type: "counter",
     labels: ["host"],
@@ -87,7 +91,7 @@ const supervisorFamilies = {
   bazaar_host_clock_offset_seconds: {
     type: "gauge",
     labels: ["host"],
-    help: "How far another host's clock is ahead of this host's, to within about two seconds. The label names the other host; this host is the one that serves the metrics.",
+    help: "How far the clock of the host named in the label is ahead of the clock of the host that you scrape. The value is accurate to about two seconds.",
   },
 } as const;
 
@@ -99,7 +103,7 @@ const replicaFamilies = {
   },
   bazaar_replica_in_doubt: {
     type: "gauge",
-    help: "1 if the replica found the end of its log damaged when it started, and has not caught up yet. Until it has, its vote for a leader counts only if all replicas vote for the same candidate.",
+    help: "1 if the replica found the end of its log damaged when it started, and has not caught up yet. Such a replica may have lost entries, so its vote for a leader counts only in a unanimous election.",
   },
   bazaar_log_last_index: {
     type: "gauge",
@@ -116,7 +120,7 @@ const replicaFamilies = {
   },
   bazaar_archive_backlog_ratio: {
     type: "gauge",
-    help: "Bazaar limits the room that entries may take in etcd or PostgreSQL while they wait to be archived. The leader reports the fraction of that room in use. Above 1, Bazaar deletes the oldest of these entries without waiting for the archive. Losing all hosts could then lose orders.",
+    help: "If the log is in etcd or PostgreSQL, Bazaar keeps entries there until they are archived, up to a limit. The leader reports this backlog as a fraction of the limit. Above 1, Bazaar deletes the oldest of these entries without waiting for the archive. Losing all hosts could then lose orders.",
   },
   bazaar_archive_failing: {
     type: "gauge",
@@ -142,7 +146,7 @@ const replicaFamilies = {
   },
   bazaar_log_write_pending_seconds: {
     type: "gauge",
-    help: "How long the replica has waited for its disk to complete any log write; 0 if none is pending.",
+    help: "How long writes to the log have been waiting without the disk completing a single one; 0 if no write is waiting.",
   },
   bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's copy of the market." },
   bazaar_commit_duration_seconds: {

@@ -85,7 +85,7 @@ export const dataSubcommands = {
       ),
       undo: texts(
         "WHAT",
-        "changes that the restore should not keep. If a test copy of the market wrote to the same archive, give that copy's id, or the restore could take its shipments, refunds, erasures and revocations for real ones. With --until, an order that was shipped, refunded or cancelled after that time normally stays so. You can undo such changes as with `restore --undo`: for example, `--undo cancellations` reopens the cancelled orders; may be repeated",
+        "changes that the restore should not keep, named as for `restore --undo`; may be repeated",
       ),
       "quiet-for": integer(
         "SECONDS",
@@ -98,7 +98,9 @@ export const dataSubcommands = {
     },
     notes: [
       "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, it also works with an empty data directory.",
-      "`recover` needs room for one more database in the data directory, to count the orders that each way of recovering would keep.",
+      "`recover` lists your choices, and counts the orders that each choice would keep. To count them, it needs disk space for one more database in the data directory.",
+      "When you restore an earlier time with --until, Bazaar normally keeps the later shipments, refunds and cancellations of the restored orders. Use --undo to leave such changes out. For example, `--undo cancellations` reopens the orders that were cancelled after that time.",
+      "If you ran a test copy of the market with the same --archive, the archive also contains what you did in that copy. A restore could then apply the copy's shipments, refunds, erasures and key revocations to your real shop. To prevent that, add `--undo ID` with the id that `recover` prints for the copy.",
     ],
   }),
   restore: subcommand({
@@ -155,8 +157,8 @@ export const dataSubcommands = {
       data,
     },
     notes: [
-      "All actions apply to the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
-      "`remove` deletes an abandoned timeline (one branch of the market's archived history) for good. It needs a running market and, for S3, the credentials. If it is interrupted, run it again.",
+      "This command works on the archive that you set with `up --archive` on this host. `copy` needs a running market, and waits until the copy is verified.",
+      "If a market and its copy write to the same archive folder, each one's history is called a timeline. `remove` permanently deletes a timeline that you no longer use. The command needs a running market, and the archive's credentials if the archive is in S3. If `remove` is interrupted, run it again.",
     ],
   }),
   // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the older

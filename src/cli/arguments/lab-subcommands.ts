@@ -74,9 +74,10 @@ export const labSubcommands = {
     },
     notes: [
       "The mode `session` looks up an item, and may order it if it is in stock. `mixed` orders with the probability --p, and otherwise looks up an item or searches. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
-      "If the market in --data was started with --protocol, `shop` uses that published system's API by default, provided that the API supports your other flags. See docs/published-systems.md.",
-      "With --record, `shop` orders no bundles, because `verify` cannot check them. With --alone, you declare that nobody else places orders, so that `verify` can check whether the recorded stock adds up. If the market restocks items automatically, that check needs the restocking rule. The API does not reveal that rule, so `shop` takes it from the market's data directory (unless you give --url), from `--dialect toystore`, or from `restock` in your --dialect file.",
-      "If the market's access is `shop` or `private`, this command authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url it never reads that directory's token, so set BAZAAR_TOKEN, for example to the secret of a key with the scope `checkout`.",
+      "If the market in --data was started with --protocol, `shop` uses that published system's API by default. If you ask for something that this API lacks, such as `--mode search` with asterix, `shop` uses Bazaar's API instead. See docs/published-systems.md.",
+      "With --record, `shop` orders no bundles, because `verify` cannot check them.",
+      "If you record with --alone, `verify` also checks that the stock adds up. Some markets refill their stock automatically, so the recording must say when they refill it, and to what quantity. Without --url, `shop` reads this rule from the market's data directory. `--dialect toystore` has the rule built in. For a server of your own, put the rule in the field `restock` of your --dialect file.",
+      "If the market's access is `shop` or `private`, this command authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({
@@ -170,8 +171,8 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "Each published protocol is known to violate some guarantees, for example by losing an order, and --protocol tries to reproduce those violations. Exit code 0 then means that all of them occurred, and 3 that at least one did not. With --fault-model, violations do not affect the exit code.",
-      "The known violations of asterix are a lost order, a duplicated order and stock taken without an order. Those of toystore and flask are a lost order and a stale read. Those of pygmy are an oversold item, a stale read and catalogs that differ.",
+      "Each published protocol is known to violate some guarantees, for example by losing an order, and --protocol tries to reproduce those violations. Exit code 0 then means that all of them occurred, and 3 that at least one did not. If you add --fault-model, `sim` counts the violations instead, and they do not affect the exit code.",
+      "The protocol of asterix is known to lose orders, to duplicate them, and to take stock without an order. The protocols of toystore and flask lose orders and serve stale reads. The protocol of pygmy oversells items, serves stale reads, and lets its catalogs diverge.",
     ],
   }),
   verify: subcommand({
@@ -201,7 +202,8 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      `Faults: ${faultNames.join(", ")}.`,
+      `You can give these names to --faults: ${faultNames.join(", ")}.`,
+      "`kill-unseen` kills the leader while a front-end is paused. `stutter` pauses processes briefly, again and again. `hand-over` transfers the leadership, and kills or pauses the old or the new leader.",
       "The same seed gives the same sequence of faults. Their exact timing and targets vary, because the processes are real.",
       "Some faults need root or tools: strace, libfaketime, mount. Faults that are not possible on your machine are listed and skipped.",
     ],
@@ -219,9 +221,9 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "Without --url, `evaluate` starts markets of its own. It measures latency several times, raising the probability that a client orders the item that it has looked up. It times each tier, and the delay that cache invalidation adds to a purchase. It also kills processes to see what clients notice, and compares cache sizes. The report, index.html, shows the results, and the figures that the authors of the published systems measured.",
+      "Without --url, `evaluate` starts markets of its own. Its clients look up items, and order each one with a probability that rises from 0 to 0.8 in steps. `evaluate` measures the latency at each step. It times each tier, and the delay that cache invalidation adds to a purchase. It also kills processes to see what clients notice, and compares cache sizes. The report, index.html, shows the results, and the figures that the authors of the published systems measured.",
       "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
-      "The exit code is 3 if a client got an error or a wrong answer, or the databases differed from each other or from the confirmed orders. With --protocol, such faults count only in the runs on Bazaar, not in those on the published protocol.",
+      "The exit code is 3 if a client got an error or a wrong answer. It is also 3 if the replicas' databases differ from each other, or do not match the orders that were confirmed to the clients. With --protocol, the experiments run both on Bazaar and on the published protocol, but only Bazaar's faults cause exit code 3.",
     ],
   }),
 } as const;

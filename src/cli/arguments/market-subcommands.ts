@@ -145,7 +145,7 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market or no usable database, restore the market from --archive. Orders that were not yet archived can be lost, unless the market keeps its log in etcd or PostgreSQL (--join). No empty market is created unless you give --create-on. See docs/reference/restore.md#automatic-restores",
+        "if the data directory has no market or no usable database, restore the market from --archive. Orders that were not yet archived can be lost, unless the market keeps its log in etcd or PostgreSQL (--join). If there is nothing to restore, `up` does not create a new market unless you give --create-on. See docs/reference/restore.md#automatic-restores",
       ),
       "ignore-archived": texts(
         "ID",
@@ -193,7 +193,7 @@ export const marketSubcommands = {
     ],
   }),
   console: subcommand({
-    summary: "serve a page that shows the market: what is wrong, what happens, orders and stock",
+    summary: "serve a page that shows the market's problems, events, orders and stock",
     flags: {
       control: toggle("let the page place orders and change items"),
       lab: toggle("let the page inject faults, and run simulated shoppers that verify every answer"),

@@ -39,7 +39,8 @@ export const processSubcommands = {
     operands: ["A", "B"],
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
-      "Connections stay open, and blocked data arrives after `heal`. In a published system (--protocol), a request between two servers never arrives if it times out during the cut. Connections of clients are not affected.",
+      "Connections stay open, and blocked data arrives after `heal`. Connections of clients are not affected.",
+      "In a market that was started with --protocol, a cut can also lose requests between servers. If such a request times out while it is blocked, it is not delivered after `heal`.",
       "A and B are names of processes, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`, as in `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),
@@ -72,7 +73,7 @@ export const processSubcommands = {
     notes: [
       "A new replica first copies the data, and votes once it has caught up. If the leader is to be removed, it transfers leadership first.",
       "Bazaar refuses to add or remove a replica if no majority of the replicas would respond afterwards. Without a majority, the market could not even undo that change.",
-      "If the market has no leader and uses `--log embedded`, the command waits a minute for the addition or removal, and then exits. The change stays pending, even across restarts.",
+      "With the default `--log embedded`, adding or removing a replica needs a leader. If there is none, the command stops waiting after a minute. Bazaar remembers your request, even across restarts, and keeps trying to carry it out.",
       `A market has at most ${orderReplicasMax} replicas.`,
       "In a market on several hosts, `member remove HOST` retires a host that is gone for good.",
     ],

@@ -88,7 +88,7 @@ export const customers = {
   },
   gauges: {
     bazaar_purchase_counts: {
-      help: "Number of counts that are kept to enforce maxPerCustomer: one for each customer of each limited item or product.",
+      help: "To enforce maxPerCustomer, Bazaar keeps a count of the units that each customer has taken of each limited item or product. This metric is the number of those counts.",
       of: purchaseRowCount,
     },
   },

@@ -9,7 +9,7 @@ export const holdSettings = {
     ...integer(
       "SECONDS",
       [1, holdRequestLimits.ticksMax],
-      "how long a hold can last, extensions included. Holds made with a buyer's token last at most 900 seconds. So do strangers' holds, if the market has its own token (in BAZAAR_TOKEN or the file data/token). You can set this flag to at most 14 days (default: a day)",
+      "how long a hold can last, extensions included. Holds made with a buyer's token last at most 900 seconds. If you have set the market's token (in BAZAAR_TOKEN or the file data/token), the limit of 900 seconds also applies to callers who send no key or token. You can set this flag to at most 14 days (default: a day)",
     ),
   },
   unitsPerHold: {

@@ -52,9 +52,10 @@ export const fileFlags = {
 };
 
 const answer = texts("ID=VALUE", "answer a question that an earlier run has printed; may be repeated");
-const fileNote = "The market must be running. FILE is text or an .xlsx workbook, or - for standard input.";
+const fileNote =
+  "The market must be running. FILE is an .xlsx workbook or a text file, such as CSV. Give `-` as FILE to read standard input.";
 const stockNote =
-  "This command changes only the stock. If the file can be read in several ways, the command asks which is right, and changes nothing until you answer. docs/deliveries-and-counts.md has examples.";
+  "This command changes only the stock. A file can be ambiguous, for example if two columns could be the quantity. Bazaar then prints a question, and changes nothing until you run the command again with --answer. docs/deliveries-and-counts.md has examples.";
 
 export const importSubcommands = {
   import: {

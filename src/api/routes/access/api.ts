@@ -239,7 +239,7 @@ export const api = featureApi({
     bazaar_access_refusals_total: {
       type: "counter",
       labels: ["reason"],
-      help: "Requests that were refused because their credentials were wrong, they exceeded a limit, or their key could not be checked (the reason `unknown`).",
+      help: "Requests that were refused for wrong credentials, for exceeding a rate limit, or because the front-end could not check their key. The last case has the reason `unknown`.",
     },
   },
 });

@@ -51,8 +51,14 @@ export const api = featureApi<LiveStreams>({
       type: "gauge",
       help: "Number of different items and products whose live stock is being watched.",
     },
-    bazaar_live_reads_total: { type: "counter", help: "Reads from replicas to update live stock." },
-    bazaar_live_events_total: { type: "counter", help: "Events of live stock that were written to pages." },
+    bazaar_live_reads_total: {
+      type: "counter",
+      help: "Reads that the front-end sent to replicas to get the current stock for web pages that show it live.",
+    },
+    bazaar_live_events_total: {
+      type: "counter",
+      help: "Events that were sent to web pages that show live stock.",
+    },
     bazaar_live_slow_pages_total: {
       type: "counter",
       help: "Connections for live stock that were closed because the web page did not read its events.",

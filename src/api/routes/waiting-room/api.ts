@@ -457,7 +457,7 @@ export const api = featureApi({
     bazaar_queue_answers_total: {
       type: "counter",
       labels: ["status"],
-      help: "Answers to buyers in the queues of sales, by status.",
+      help: "Answers to buyers who asked for their place in a sale's queue. The status is waiting, admitted, missed or sold-out.",
     },
   },
 });

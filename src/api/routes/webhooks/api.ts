@@ -304,7 +304,7 @@ export const api = featureApi({
     },
     bazaar_webhooks_failed: {
       type: "gauge",
-      help: "Webhooks to which nothing is delivered until they are resumed.",
+      help: "Webhooks that Bazaar has stopped, for example because deliveries kept failing. They get nothing until you resume them.",
     },
   },
   sends: { change: { post: deliveryOperation } },
