@@ -158,7 +158,7 @@ function summarizeLatencies(cells: readonly LatencyMeasurement[], title: string)
       .join(" and ");
   const error = cells.at(-1)?.firstError;
   if (error !== undefined) return `${title}: the run ended early (${error}).`;
-  return `${title}: if nobody orders, a look-up takes ${times("lookup", 0)}; if 80 % of look-ups lead to orders, an order takes ${times("order", 0.8)}.`;
+  return `${title}: if nobody orders, a look-up takes ${times("lookup", 0)}. In the same setup, if 80 % of look-ups lead to orders, an order takes ${times("order", 0.8)}.`;
 }
 
 const formatMsList = (values: readonly number[]): string => `${values.map(formatNumber).join(" and ")} ms`;
