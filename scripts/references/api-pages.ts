@@ -184,7 +184,7 @@ function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
     "# Requests",
     "This page lists every request. [HTTP API](../api.md) has the rules that they share. Send bodies with `Content-Type: application/json`. A JSON reply has its result in `data`.",
     "A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not listed under the individual requests.",
-    "Send your key as `Authorization: Bearer SECRET`. A shop from `bazaar init` has its access set to `shop`. For such a shop, ignore what this page says about markets whose access is `open`. [Access](../access.md) explains keys, scopes and buyers' tokens.",
+    "Send your key as `Authorization: Bearer SECRET`. A market's *access* is `open`, `shop` or `private`, and decides what callers may do without a key. `bazaar init` chooses `shop`, so in such a market you can ignore what this page says about `open`. [Access](../access.md) explains keys, scopes and buyers' tokens.",
     "The examples were recorded from a shop that `bazaar init` created, with an `admin` key. Your market's paths may have a different word in place of `items`, such as `stocks`. In the examples, `…` replaces values that differ from run to run, and the rest of a long list.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,

@@ -163,7 +163,7 @@ const meanings: Readonly<Record<string, string>> = {
   bestSellers: "The ten items with the most revenue.",
   "batch.orders": "The orders to place.",
   "batch.data":
-    "The order, if it was placed. The reply's list has one element for each order that you sent, which is either an object with this field or an error.",
+    "The order, if it was placed. The reply has one element for each order that you sent. Each element has either this field or an error.",
   "forget.orders": "The number of orders from which the customer was erased.",
   after: "To continue an unfinished erasure, send the previous reply's `next` here.",
   next: "Present if the work is not finished. Send it as `after` in the next request.",

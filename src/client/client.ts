@@ -55,8 +55,9 @@ export class BazaarClient {
   }
 
   /**
-   * Find the URL path of the market's items, such as `items` or `stocks`. A caller who may not read `/cluster` gets
-   * `-/items`, an alias that works whatever the market calls its items. The client asks the market only once.
+   * Find the URL path of the market's items, such as `items` or `stocks`. The client reads it from `/cluster`, and
+   * remembers it. If the caller may not read `/cluster`, the result is `-/items`, an alias that works whatever the
+   * market calls its items.
    */
   resource(): Promise<string> {
     return this.#itemPath.find();
@@ -91,9 +92,9 @@ export class BazaarClient {
   }
 
   /**
-   * Stream the available and held units of an item, or of a product's variants: the current numbers first, and then
-   * after each change, at most a few times a second (docs/live-stock.md). The iteration never ends by itself. After the
-   * first update, the client keeps trying to reconnect, however long an outage lasts. See `GET /live`.
+   * Stream the available and held units of an item, or of a product's variants (docs/live-stock.md). You get the
+   * current numbers at once, and up to a few updates a second while they change. The iteration never ends by itself.
+   * After the first update, the client keeps trying to reconnect, however long an outage lasts. See `GET /live`.
    */
   liveStock(of: S.LiveSubject, options: S.Lasting = {}): AsyncGenerator<S.LiveStock, never, undefined> {
     return followStock(this.#api, of, options);
@@ -324,8 +325,8 @@ export class BazaarClient {
   }
 
   /**
-   * Read a purchase, which is an order together with its exchanges. It says how much of the buyer's payments should be
-   * left at the payment provider after all refunds. See `GET /orders/{number}/purchase`.
+   * Read a purchase, which is an order together with its exchanges. It says how much the shop should keep, after all
+   * refunds, of what the buyer paid through the payment provider. See `GET /orders/{number}/purchase`.
    */
   async purchase(number: number): Promise<O.PurchaseResult> {
     return reply.purchase(await this.#api.readCurrent(`/orders/${number}/purchase`));
@@ -349,7 +350,8 @@ export class BazaarClient {
 
   /**
    * Pay out every refund as it is recorded, and record the outcomes (docs/payouts.md). The call never ends by itself,
-   * and survives outages of the market and the provider. It throws if its key lacks the scope `read` or `checkout`.
+   * and survives outages of the market and the provider. The client's API key needs the scopes `read` and `checkout`,
+   * or else the call throws.
    */
   runPayouts(provider: PaymentProvider, options: RunPayoutsOptions): Promise<never> {
     return runPayouts(this.#api, this, (order) => this.payOut(order, provider, { record: true }), options);
@@ -600,7 +602,7 @@ export class BazaarClient {
     return await this.#api.change("DELETE", waitingListEntryPath(id), undefined, key, reply.leftEntry);
   }
 
-  /** Remove up to 1,000 matching waiting-list entries. See `POST /waiting-list/remove`. */
+  /** Remove up to 1,000 waiting-list entries that match `which`. See `POST /waiting-list/remove`. */
   async removeWaitingListEntries(
     which: S.WaitingListRemoval,
     key = this.#api.newKey(),
@@ -647,8 +649,9 @@ export class BazaarClient {
   }
 
   /**
-   * Find an order by its number. The order's `secret` matters in an `open` market that has `BAZAAR_TOKEN`. There, it
-   * lets a caller without a token see the order's customer and reference. See `GET /orders/{number}`.
+   * Find an order by its number. `secret` comes from the reply that placed the order. If the market's access is `open`
+   * and `BAZAAR_TOKEN` is set, strangers need that secret to see the order's customer and reference. See
+   * `GET /orders/{number}`.
    */
   async orderByNumber(number: number, secret?: string): Promise<T.OrderQueryResult> {
     const headers = secret === undefined ? {} : { "order-secret": secret };
@@ -816,8 +819,9 @@ export class BazaarClient {
 
   /**
    * Add the units of a delivery note to the stock (docs/deliveries-and-counts.md). `name` identifies the delivery, so
-   * that it is added only once. Bazaar refuses a file that can be read in several ways. The refusal's `problems` then
-   * list `choices`, and you pass your choices as `options.answers`. See `POST /items/import`.
+   * that it is added only once. Bazaar refuses an ambiguous file, such as one in which either of two columns could be
+   * the quantity. The refusal's `problems` then list `choices`. Pick one, and call again with its `answer` in
+   * `options.answers`. See `POST /items/import`.
    */
   async receiveDelivery(
     name: string,

@@ -48,11 +48,14 @@ export interface ClientOptions extends ConnectionOptions {
   readonly resource?: string;
   /** How fresh reads must be (docs/reference/client-rules.md#freshness). The default is `linearizable`. */
   readonly consistency?: Consistency;
-  /** Returns a new `Idempotency-Key` of 32 hexadecimal digits, never the same twice. Default: random. */
+  /**
+   * A function that returns a new `Idempotency-Key` of 32 hexadecimal digits. It must never return the same key twice.
+   * By default, keys are random.
+   */
   readonly newKey?: () => string;
   /**
-   * Returns the `X-Request-Id` to send with a request and its retries, which identifies them in the market's access
-   * log. Default: none.
+   * A function that returns the `X-Request-Id` for a request and its retries. This id identifies them in the market's
+   * access log. Default: none.
    */
   readonly requestId?: () => string | undefined;
 }

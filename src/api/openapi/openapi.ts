@@ -36,9 +36,9 @@ const replyHeaderDescriptions = {
     "How many milliseconds the request took in the front-end (`frontend`), the order replica (`order`) and the catalog (`catalog`).",
   "Bazaar-Position": "The reply shows the market as it was at this position in its sequence of commands.",
   "X-Cache":
-    "`hit`, `miss`, or `bypass` if the cache was not used. A cached reply is as up to date as an uncached one.",
+    "`hit` means that the front-end's cache had the answer, `miss` that it did not, and `bypass` that the cache was not used. A cached reply is as up to date as an uncached one.",
   "Idempotency-Key":
-    "The key with which the request can be repeated. A key that you sent stays valid. If you sent none, Bazaar issues a key, so that you can safely repeat a request whose outcome is unknown (status 504). After a reply with status 200, there is nothing to repeat, so an issued key expires within a second. The exception is a batch in which some order got 503 or 504.",
+    "The key with which you can safely repeat the request, for example if its outcome is unknown (status 504). If you sent no key, Bazaar generates one. Unlike your own keys, a generated key expires within a second of a reply with status 200. However, a batch can get status 200 although some of its orders got 503 or 504. Its key then stays valid, so that you can repeat the batch.",
   "Idempotent-Replayed":
     "It is `true` if the reply is the stored answer to an earlier attempt at this request. This can happen even if you sent the request only once, because the front-end retries too.",
   Link: 'If the reply has the field `next`, this header links to the next page, in the form `<URL>; rel="next"`. The URL is relative to the one that you requested.',

@@ -14,7 +14,7 @@ export const commonErrorKinds = {
   forbidden: {
     status: 403,
     meaning:
-      "This key or buyer may not make the call, or the call comes from a web page whose origin is not allowed. You also get this error if you send a `secret` for an order, and it is not the one from the reply that placed the order.",
+      "This key or buyer may not make the call, or the call comes from a web page whose origin is not allowed. You also get this error if you send a wrong `secret` for an order. The right one is in the reply that placed the order.",
   },
   "not-found": { status: 404, meaning: "There is no such path." },
   "item-not-found": { status: 404, meaning: "There is no such item." },

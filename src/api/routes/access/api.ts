@@ -134,7 +134,7 @@ export const api = featureApi({
     }),
     route("PATCH /access", {
       summary:
-        "Change the market's kind of access or its limits. The reply takes a second, so that every front-end can learn of the change.",
+        "Change the market's kind of access (`open`, `shop` or `private`), or its limits for callers. The reply takes a second, so that every front-end can learn of the change.",
       ...adminRouteOptions,
       body: accessChangeSchema,
       reply: data(accessReply),

@@ -55,7 +55,7 @@ export const changeFilters = {
     queryInteger(1, requestLimits.pageMax),
   ),
   name: parameter(
-    "Only changes of this item's stock. If such a change also moved other items, its `stock` lists them too. The reply is 404 if no item has this name now.",
+    "Only changes of this item's stock. A change can affect other items as well, as an order of mugs and cups does. Its field `stock` then lists those items too. The reply is 404 if no item has this name now.",
     text,
   ),
   prices: parameter(

@@ -125,7 +125,7 @@ const holdCounter: WriteCounterDefinition = {
 
 const routes: readonly Route<HoldLimits>[] = [
   route("POST /holds", {
-    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in \`POST /orders\`. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. With an API key, a hold may last up to a day, unless \`--longest-hold\` sets another limit. With a buyer's token, it may last up to ${buyerHoldSecondsMax} seconds, extensions included. If an \`open\` market has a token from \`BAZAAR_TOKEN\` or \`data/token\`, callers without a key are limited to ${buyerHoldSecondsMax} seconds too.`,
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. Name the items as in \`POST /orders\`. The hold lasts \`expiresIn\` seconds, by default ${defaultHoldSeconds}. With an API key, a hold may last up to a day, unless \`--longest-hold\` sets another limit. With a buyer's token, it may last up to ${buyerHoldSecondsMax} seconds, extensions included. The same limit applies to strangers in a market whose access is \`open\`, if the operator has set a token in \`BAZAAR_TOKEN\` or \`data/token\`.`,
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
     isDirect: true,
     body: newHoldBody,
@@ -317,7 +317,7 @@ export const api = featureApi({
     "hold-cannot-grow": {
       status: 409,
       meaning:
-        "Units cannot be added to this hold, because it lasts longer than the caller may reserve units (`secondsLeft`). For example, your server gave Ada a hold for a day, and she tries to add a mug with her buyer's token. Put the additional units into a new hold.",
+        "The caller may reserve units for at most `secondsLeft` seconds, and so cannot add units to a hold that lasts longer. For example, Ada cannot use her buyer's token to add a mug to a hold that your server has extended to a day. Put the additional units into a new hold.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message: ({ ticks }) =>

@@ -24,7 +24,8 @@ export const api = featureApi({
   refusals: {
     "refund-due": {
       status: 409,
-      meaning: "A payment cannot become an order: refund it (docs/payments.md).",
+      meaning:
+        "The buyer has paid for a hold, but Bazaar cannot create an order for that payment. Refund the payment (docs/payments.md).",
       isFinal: true,
       facts: { cause: refundCauseField },
       message: (refusal) =>
@@ -41,7 +42,7 @@ export const api = featureApi({
     },
     "too-many-payments": {
       status: 409,
-      meaning: `This payment cannot become an order. Bazaar has not recorded it, because it records at most ${refusedPaymentsMax} refused payments for one hold. Before you refund the payment, find out why so many payments arrive for one hold.`,
+      meaning: `You tried to confirm a hold with a payment that cannot become an order. Bazaar normally records such a payment, but this hold already has the maximum of ${refusedPaymentsMax} such records. Before you refund the payment, find out why so many payments arrive for one hold.`,
       message: `This payment cannot become an order, and the hold has already recorded its maximum of ${refusedPaymentsMax} refused payments. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {

@@ -69,7 +69,7 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 
 export const importOptions = {
   job: parameter(
-    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. If you send `job`, a file that can be read in several ways is refused, and each problem lists `choices` for the parameter `answer`. Without `job`, such a file only causes a warning.",
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. A file can be ambiguous, for example if either of two columns could be the quantity. If you send `job`, Bazaar refuses such a file, and lists `choices` for the parameter `answer`. Without `job`, it only warns.",
     oneOfWords(...importJobs),
   ),
   answer: repeatedParameter(
@@ -112,7 +112,7 @@ export const importOptions = {
   ),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "Confirms that the named location is new, and not an existing one under another name. A count (`job=count`) cannot add locations. In a count, `newLocation=north` instead confirms that you found items at `north` that were not stocked there before.",
+    "If a file lists your items at a location where they were not stocked before, Bazaar may ask whether that is an existing location under another name. Send the location's name here to confirm that it is a different place. A count (`job=count`) cannot add locations, so in a count the location must exist already.",
     textList,
   ),
   sameLocation: repeatedParameter(
@@ -120,11 +120,11 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "A counted quantity without a location replaces the stock at the location `default`. Set this parameter to true to have two likely mistakes refused. In the first, the file counts 5 mugs, but you stock mugs only at `north`. In the second, the file counts 8 mugs, and you have 3 at `default` and 5 at `north`. The count differs from the stock at `default`, and setting that stock to 8 might count the 5 at `north` twice. Bazaar skips the second check for files with a column for locations, and for a shop platform's inventory export.",
+    "If a stock count names no location, it replaces only the stock at `default`, so units at other locations could be counted twice. If this parameter is true, Bazaar refuses such a count of an item that is stocked only at other locations. It also refuses to change the stock at `default` of an item that has units elsewhere too. For example, with 3 mugs at `default` and 5 at `north`, it refuses a count of 8, which would leave you with 13. Bazaar skips this second check if the file has a column for locations, or is a shop platform's inventory export.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "A stock count can leave an item with more units than the file says. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations. Bazaar refuses a count that leaves such extra units if this parameter is true, if you send `job`, or if the market runs with `--import-surplus ask`.",
+    "If true, Bazaar refuses a stock count that would leave an item with more units than you counted. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations on top of that. This check is always on if you send `job`, or if the market runs with `--import-surplus ask`.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),

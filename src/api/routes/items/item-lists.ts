@@ -41,7 +41,7 @@ export const itemFilters = {
     oneOfWords("id", "name", "stock", "sales"),
   ),
   maxQuantity: parameter(
-    "Only items of which at most this many units can be bought.",
+    "Only items that have at most this many units for sale.",
     queryInteger(0, requestLimits.stockMax),
   ),
   retired: parameter(

@@ -38,7 +38,7 @@ import { misallocationWarnings } from "./refunds/misallocation-warnings.ts";
 import { orderRefusals } from "./refusals.ts";
 
 const sellOrderDocsNote =
-  "A customer can also sell units to the market, with an order of type `sell`. Such an order adds stock, so a market that runs with `--guard-sells` requires the scope `stock` for it, as well as `checkout`.";
+  "An order's `type` can be `sell`, which means that the customer sells units to you, and your stock grows. If the market runs with `--guard-sells`, your key needs the scope `stock` as well as `checkout` for such an order.";
 
 function startOrderBackgroundWork(context: RouteContext) {
   const lists = new OrderLists(context, context.lease, context.pages);
@@ -134,7 +134,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. It matters in a market whose access is `open`, and which has a token in `BAZAAR_TOKEN` or `data/token`. There, strangers can read any order, but need its secret to see its `customer` and `reference`. You can also send the secret in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. In a market whose access is `open`, strangers can read any order. If that market has a token in `BAZAAR_TOKEN` or `data/token`, they need the order's secret to see its `customer` and `reference`. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,

@@ -44,7 +44,7 @@ export const api = featureApi({
   routes: [
     route("GET /orders/:number/purchase", {
       summary:
-        "Get the purchase to which an order belongs. Exchanging goods creates a new order, and a purchase is the buyer's original order together with all such new orders. The reply says who owes money, and how much of the buyer's payments should be left at the payment provider after all refunds.",
+        "Get the purchase to which an order belongs. Exchanging goods creates a new order, and a purchase is the buyer's original order together with all such new orders. The reply says whether the buyer or the shop owes money. It also says how much the shop should keep, after all refunds, of what the buyer paid through the payment provider.",
       allow: allowOperators("read", "checkout"),
       parameter: orderPathParameter,
       query: {},
@@ -76,7 +76,7 @@ export const api = featureApi({
     route("POST /orders/:number/payment", {
       ...orderRouteOptions,
       summary:
-        "Record or correct how an order was paid. If an exchange copied this order's `reference` to a new order, that order gets the new reference too.",
+        "Record or correct how an order was paid. An exchange of goods creates a second order, which may have a copy of this order's `reference`. If you change the reference here, that copy changes too.",
       body: paymentBody,
       changes: { commands: ["set-payment"], counter: orderChangeCounter },
       handle: (call) =>

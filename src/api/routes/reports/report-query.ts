@@ -29,10 +29,13 @@ export const reportQuery = {
     timeZone,
   ),
   by: parameter(
-    `The length of a period; by default \`day\`. A report covers at most ${reportDaysMax.day} days by day, and ${reportDaysMax.hour} by hour.`,
+    `Whether the report has figures for each hour or each day; by default \`day\`. A daily report covers at most ${reportDaysMax.day} days, and an hourly report at most ${reportDaysMax.hour} days.`,
     oneOfWords("hour", "day"),
   ),
-  unpaid: parameter("If true, also add up what is still unpaid, which takes longer.", queryBoolean),
+  unpaid: parameter(
+    "If true, the report also says how much buyers still owe for their orders. Such a report takes longer.",
+    queryBoolean,
+  ),
 };
 
 const formatDay = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);

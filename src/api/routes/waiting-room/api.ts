@@ -288,7 +288,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("PATCH /sales/:name", {
     summary:
-      "Change how a sale's stock limits the number of admitted buyers (`pacing`), or move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
+      "Change a sale's `pacing`, which is the rule for how many buyers are admitted at a time. You can also move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
     allow: allowOperators("stock"),
     since: integritySince,
     parameter: salePathParameter,
@@ -365,7 +365,8 @@ export const api = featureApi({
   refusals: {
     "not-admitted": {
       status: 403,
-      meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
+      meaning:
+        "The items are in a sale, so the request needs the `ticket` of a buyer whose turn it is. `why` says what is wrong, such as `no-ticket` (docs/waiting-room.md).",
       facts: { ...saleErrorFields, why: stringEnum(...Object.keys(admissionAdvice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${admissionAdvice[why]}`,
     },
@@ -380,7 +381,7 @@ export const api = featureApi({
     "no-units-per-buyer": {
       status: 409,
       meaning:
-        "The request sets `pacing` to `scarcest`, which sets aside `unitsPerBuyer` units of every item for each admitted buyer. But the sale has no `unitsPerBuyer`.",
+        "A sale's `pacing` can be `scarcest` only if the sale limits how many units each buyer may take (`unitsPerBuyer`). This sale has no such limit.",
       facts: saleErrorFields,
       message: ({ sale }) =>
         `The sale ${quote(sale)} cannot use the pacing "scarcest", because it does not limit the units per buyer. Use the pacing "total", or create the sale with unitsPerBuyer; if it is running, end it first. ${endingWarning}`,

@@ -78,7 +78,7 @@ export const api = featureApi({
       since: correctionsSince,
       query: {
         item: parameter(
-          "An item's id. The reply then has only this item's warnings about bundles, such as a gift set that lets buyers bypass a mug's purchase limit. You get that warning with the id of either the gift set or the mug.",
+          "An item's id, to get only the warnings about bundles that concern this item. For example, Bazaar warns if a gift set lets buyers bypass a mug's purchase limit. You get that warning with the id of either the gift set or the mug.",
           queryInteger(1),
         ),
       },

@@ -52,7 +52,7 @@ const webhookWithSecretView = {
 const webhookUrlField = field(
   {
     type: "string",
-    description: "An address that begins with http:// or https://.",
+    description: "The address to which Bazaar sends the changes. It begins with http:// or https://.",
     maxLength: urlCharactersMax,
     examples: ["https://shop.example/changes"],
   },
@@ -136,7 +136,10 @@ const failingChangeRoute = (action: "retry" | "skip", summary: string) =>
     ...webhookChangeOptions("resolve-delivery"),
     summary,
     body: object("a failing change", {
-      change: describe("The change's id, from the webhook's `failing`.", text),
+      change: describe(
+        "The id of a change whose delivery has failed. The webhook's field `failing` lists these changes.",
+        text,
+      ),
     }),
     handle: (call) =>
       submit(call, { kind: "resolve-delivery", webhook: call.parameter, change: call.body.change, action }),

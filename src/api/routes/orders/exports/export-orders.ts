@@ -23,7 +23,7 @@ export const orderExportParameters = {
     queryBoolean,
   ),
   breakdown: parameter(
-    "With `payments=true`: `parts` also splits each refund into goods, discount, shipping, fee and tax. `taxes` gives a row for each tax of each payment and refund.",
+    "Adds detail to the CSV export of payments (`payments=true`). With `parts`, each refund is split into columns for goods, discount, shipping, fee and tax. With `taxes`, each payment or refund gets one row per tax.",
     oneOfWords("parts", "taxes"),
   ),
   shipping: parameter(

@@ -26,7 +26,7 @@ export const orderConditions = {
   name: parameter("Only orders with a line of this item.", text),
   uses: parameter("Only orders that took units of this item, directly or through a bundle.", text),
   shippingMissed: parameter(
-    "Use this if you turned on an item's `requiresShipping` too late, and name the item in the parameter `uses`. For example, `uses=Mug&shippingMissed=true` lists the orders that bought mugs while that setting was off. Cancelled and returned units do not count.",
+    "Finds the orders that bought an item while its `requiresShipping` was off, which helps if you turned that setting on too late. Name the item in the parameter `uses`, as in `uses=Mug&shippingMissed=true`. Cancelled and returned units do not count.",
     queryBoolean,
   ),
   customer: parameter("Only the results for this customer.", text),

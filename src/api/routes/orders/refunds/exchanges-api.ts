@@ -133,14 +133,14 @@ export const api = featureApi({
     "offer-mismatch": {
       status: 409,
       meaning:
-        "The waiting-list offer that the exchange names in `offer` does not match the exchange's lines or customer.",
+        "An exchange can take its new goods from a waiting-list offer. But the `offer` that you sent does not match the exchange's lines or customer.",
       message:
         "The field offer does not name a waiting-list offer of exactly these lines to this customer, so nothing was exchanged. Compare the offer's customer, items, quantities and prices with the exchange.",
     },
     "difference-changed": {
       status: 409,
       meaning:
-        "The price difference between the new and the returned goods is not the `differenceMinor` that you sent.",
+        "The exchange was refused, because the price difference between its new and returned goods is not the `differenceMinor` that you sent.",
       facts: { differenceMinor: integer },
       message: ({ differenceMinor }) =>
         `The price difference of this exchange (differenceMinor) is ${differenceMinor}, not the amount in the request, so nothing was exchanged. Send that amount if the buyer agrees, or change the adjustments.`,
