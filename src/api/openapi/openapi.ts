@@ -225,7 +225,7 @@ export const stockMovementsReply = array(
         held: describe("The change in held units.", integer),
         committed: describe("The change in sold, unshipped units.", integer),
         displaced: describe(
-          "A correction for units that were reserved at one location, but shipped from another. To compute the change in a location's `onHand`, add up `quantity`, `held`, `committed`, `aside` and `displaced`. Suppose that a mug is reserved at your north store, but you ship one from the south store. North's shelf is unchanged, so its movement has `committed: -1` and `displaced: 1`. South's shelf loses a mug, so its movement has `displaced: -1`.",
+          "A correction for units that were reserved at one location, but shipped from another. To compute the change in a location's `onHand`, add up `quantity`, `held`, `committed`, `aside` and `displaced`. Suppose that Ada's mug is reserved at your north store, but you ship her the south store's only mug, which is reserved for Ben. The shipment has `committed: -1` at north, although it is south's shelf that loses a mug. So a separate `units-rebooked` change has `displaced: 1` at north and `displaced: -1` at south.",
           integer,
         ),
         location: describe("The location's name. If the field is absent, the location is `default`.", string),

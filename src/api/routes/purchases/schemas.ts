@@ -114,7 +114,7 @@ export const purchaseReply = namedSchema(
         array(integer),
       ),
       payableMinor: describe(
-        "The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. Anything that the buyer has not yet paid is subtracted. For example, if the buyer still owes 20.00 and you record a refund of 30.00, the provider is to refund 10.00.",
+        "The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted. For example, if the buyer paid 80.00 of 100.00 and you record a refund of 30.00, the provider is to refund 10.00.",
         integer,
       ),
       confirmedMinor: describe(

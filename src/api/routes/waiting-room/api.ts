@@ -288,7 +288,7 @@ const routes: readonly Route<WaitingRooms>[] = [
   }),
   route("PATCH /sales/:name", {
     summary:
-      "Change a sale's `pacing`, which is the rule for how many buyers are admitted at a time. You can also move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
+      "Change a sale's `pacing`, which is the rule for how many buyers are admitted at a time. Alternatively, move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
     allow: allowOperators("stock"),
     since: integritySince,
     parameter: salePathParameter,
