@@ -83,7 +83,7 @@ export interface components {
                 readonly name: string;
                 readonly units: number;
             }[];
-            /** @description For a bundle that also has a stock of its own: the units of that stock that are neither held nor sold. */
+            /** @description A bundle can have a stock of its own besides its components, such as a gift set's boxes. This field counts the units of that stock that are neither held nor sold. */
             readonly ownQuantity?: number;
             /** @description The stock at each location. Absent if the item's only location has always been `default`. */
             readonly locations?: readonly components["schemas"]["LocationStock"][];
@@ -180,9 +180,9 @@ export interface components {
             readonly name?: string;
             /** @description The units that you counted on the shelf, including those that are held or wait to be shipped. Do not count units that were sold while `requiresShipping` was off: Bazaar treats them as already gone. */
             readonly onHand?: number;
-            /** @description When you send a counted stock in `onHand`: the location's `quantity` + `held` + `committed` when you began to count. For a bundle with a stock of its own, take `ownQuantity` instead of `quantity`. If that sum has changed since, the count is refused. */
+            /** @description The stock that Bazaar showed at the location when you began to count the shelf: `quantity` + `held` + `committed`. Send it together with `onHand`. If the sum has changed since, Bazaar refuses your count. When you count a bundle's own stock, such as gift boxes, use `ownQuantity` in place of `quantity`. */
             readonly expected?: number;
-            /** @description The location whose stock `delta` or `onHand` changes. If you leave it out, the location named `default` is used. */
+            /** @description The location to which `delta` or `onHand` applies. If you leave it out, the location named `default` is used. */
             readonly location?: string;
             /** @description The product of which the item is a variant (docs/stock.md). `null` removes it. */
             readonly product?: string | null;
@@ -275,9 +275,9 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. This can include money that you owe after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). Until a refund affects those units, the field is absent, and a return refunds what was paid for them. A cancelled order never has this field. */
+            /** @description For each line, what a return of all its remaining units would refund. The field appears once an earlier refund affects these amounts. Until then, a return refunds what the buyer paid for the units. If reversing a refund has left you owing the buyer money for a line, the line's amount can include that debt (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
-            /** @description What the shop owes the buyer after reversing refunds. A reversed refund no longer counts as made. For example, if you reverse the refund for a returned mug, you still have the mug, so you owe its price. */
+            /** @description What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price. */
             readonly owedMinor?: number;
             /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. The older rules computed refunds differently: a return refunded its units' full price, even after a partial refund (docs/upgrade.md#find-overpaid-orders). */
             readonly olderRefundSteps?: number;
@@ -288,7 +288,7 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description A copy of the order's `metadata.payout`, where a payout program can describe a problem for staff. A value that was already there when the order was placed is not copied, because the buyer may have written it. */
+            /** @description A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. If the order was placed with that key already in its metadata, the initial value is not shown here, because the buyer may have written it. */
             readonly payoutNote?: string;
             /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
@@ -305,7 +305,7 @@ export interface components {
                 /** @description The order whose units were returned for this one. */
                 readonly of: number;
                 readonly creditMinor: number;
-                /** @description What the buyer has to pay for the new order after the credit. A negative amount is to be refunded to the buyer. */
+                /** @description What the buyer has to pay for the exchange: the new order's total, less the credit for the returned units. A negative amount is to be refunded to the buyer. */
                 readonly differenceMinor: number;
                 /** @description The exchange's price difference, if it was paid outside the payment provider. Only the change feed's `order-placed` has this field. The feed then shows 0 in `exchange.differenceMinor`, so that your programs do not pay the difference again. */
                 readonly paidElsewhereMinor?: number;
@@ -320,9 +320,9 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff. Bazaar warns if your refund or return lowered the shop's debt (`owedMinor`) by more than you refunded. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). After a correction, Bazaar also warns of the refunds that it lists in `misallocated`. */
+            /** @description Warnings for staff, of two kinds. One kind describes the refunds that are listed in `misallocated`. The other says that your refund or return has cleared a debt to the buyer (`owedMinor`) without paying all of it. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may take 10.00 to be the right refund for the mug. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). */
             readonly warnings?: readonly string[];
-            /** @description In the reply to a correction: other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. Nothing is left of its price, so Bazaar records the 2.50 as refunded shipping. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
+            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
                 /** @description The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`. */
                 readonly refundId: number;
@@ -525,7 +525,7 @@ export interface components {
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`. */
+            /** @description If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
@@ -569,7 +569,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if a payment turned the hold into an order, so that the order's `reference` is that payment's id. You report such a payment by confirming the hold with both `reference` and `ifExpired` (docs/payments.md). */
+            /** @description True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/payments.md). */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
@@ -703,7 +703,7 @@ export interface components {
             readonly failingSince?: string;
             /** @description The changes whose last attempt has failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
-            /** @description Present together with the list `failing`: the number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. At 1,000, the webhook sends no newer changes until some of these are delivered or skipped. */
+            /** @description The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is. */
             readonly pending?: number;
             /** @description Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
             readonly behindSeconds?: number;
@@ -748,7 +748,7 @@ export interface components {
             /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
             readonly format: string;
             readonly encoding: string;
-            /** @description Which of the file's headings Bazaar used for each column that it knows, such as the quantity. */
+            /** @description The columns that were read. Each key is Bazaar's name for a column, and its value is that column's heading in your file. */
             readonly columns: {
                 readonly [key: string]: string;
             };
@@ -759,7 +759,7 @@ export interface components {
             readonly sheet?: string;
             /** @description Present if the file was imported as a delivery of goods, whose units are added to the stock. */
             readonly delivery?: {
-                /** @description The name that you gave this delivery of goods when you first imported it. */
+                /** @description Your name for this delivery of goods, as you first sent it in the parameter `delivery`. */
                 readonly name: string;
                 /** @description The units that the delivery adds, or has added earlier. */
                 readonly units: number;
@@ -788,7 +788,7 @@ export interface components {
             readonly held?: number;
             /** @description The change in sold, unshipped units. */
             readonly committed?: number;
-            /** @description A correction for units that were shipped from another location than the one that reserved them. Suppose that a mug is reserved at north, but you ship one from south. North's `committed` falls by 1, but it is south's shelf that loses the mug. So `displaced` is 1 at north and -1 at south. The sum of a movement's fields `quantity`, `held`, `committed`, `aside` and `displaced` is the change in the location's `onHand`. */
+            /** @description A correction for units that were reserved at one location, but shipped from another. To compute the change in a location's `onHand`, add up `quantity`, `held`, `committed`, `aside` and `displaced`. Suppose that Ada's mug is reserved at your north store, but you ship her the south store's only mug, which is reserved for Ben. The shipment has `committed: -1` at north, although it is south's shelf that loses a mug. So a separate `units-rebooked` change has `displaced: 1` at north and `displaced: -1` at south. */
             readonly displaced?: number;
             /** @description The location's name. If the field is absent, the location is `default`. */
             readonly location?: string;
@@ -911,7 +911,7 @@ export interface components {
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
             readonly amountMinor: number;
             /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
@@ -1067,7 +1067,7 @@ export interface components {
             /** @description How many units an admitted buyer may order or hold, if that is limited. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description How the stock limits the number of admitted buyers: `scarcest` goes by the item that is closest to selling out, and `total` by the combined stock of all items. If the field is absent, the pacing is `total`.
+             * @description Whether the sale admits as many buyers as its items' combined stock can serve (`total`), or only as many as its scarcest item can serve (`scarcest`). If the field is absent, the pacing is `total`.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1075,7 +1075,7 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
-            /** @description Seconds until admissions begin. Buyers in a long queue poll rarely. So after the sale opens, or the market is restored, Bazaar admits nobody until all of them have had time to poll again. */
+            /** @description Seconds until admissions begin. Bazaar tells the buyers in a large crowd to pause for a long time between polls. After the sale opens or the market is restored, it waits for those pauses to end, so that nobody misses their turn. */
             readonly admitsIn?: number;
         };
         /**
@@ -1103,7 +1103,7 @@ export interface components {
             /** @description How many units an admitted buyer may order or hold. A buyer is admitted only when that many are available for them. */
             readonly unitsPerBuyer?: number;
             /**
-             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.
+             * @description How many buyers a sale of several items admits at once. With `total`, the default, it admits as many as the items' combined stock can serve. With `scarcest`, it admits only as many as could each buy `unitsPerBuyer` units of the item that is closest to selling out. One scarce item then slows the whole queue.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1206,7 +1206,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
+                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1217,7 +1217,7 @@ export interface components {
                 }[];
                 /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
                 readonly unpaidMinor?: number;
-                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
+                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe. */
                 readonly unpaidUnknown?: number;
             };
             readonly periods: readonly {
@@ -1251,7 +1251,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The net amounts on which this tax was charged, before and after refunds. A sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
+                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1262,7 +1262,7 @@ export interface components {
                 }[];
                 /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
                 readonly unpaidMinor?: number;
-                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because what is unpaid of them is not known. */
+                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe. */
                 readonly unpaidUnknown?: number;
             }[];
             readonly bestSellers: readonly {
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Use the list from a `GET` request, which goes by where the units are now. The reply to a request that changes the order shows where they were reserved instead. The two can differ after you have shipped another order from a location where its units were not reserved (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The pick list: which units to take from which location. Pack by the list from a `GET` request, which shows where the units are now. Replies to other requests show where the units were reserved, even if you have since shipped them with another order (docs/reference/shipping.md#ship-from-several-locations). */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1309,7 +1309,7 @@ export interface components {
             readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
             /** @description How often the order has changed. Send it as `ifRevision` to have a request refused if the order changes again first. If the field is absent, its value is 0. */
             readonly revision?: number;
-            /** @description If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. Its `parts` may include units that must be fetched from other locations. The field is absent if this location packs nothing, and only supplies components for a bundle that is packed elsewhere. */
+            /** @description If you asked for one `location`: the units that this location packs. Send this object as the body of the request that records the parcel. A bundle is packed at one location, even if its components are stored at several. The packing location's `parcel` then includes the components from the other locations. A location that only supplies components has no `parcel`. */
             readonly parcel?: {
                 readonly lines: readonly {
                     readonly line: number;
@@ -1327,7 +1327,7 @@ export interface components {
             };
             /** @description True if the buyer still owes money for this order, or for an earlier order that was exchanged for it. The reply to a request that changes the order omits this field. */
             readonly unpaid?: boolean;
-            /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. The flag `unpaid`, which marks a known debt, is then absent. */
+            /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. An order never has both `unpaid` and `unpaidUnknown`. */
             readonly unpaidUnknown?: boolean;
         };
         readonly ImportedParcels: {
@@ -1351,7 +1351,7 @@ export interface components {
             /** @description Warnings about contents of the imported file that Bazaar skipped or may have misread. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             readonly encoding: string;
-            /** @description Which of the file's headings Bazaar used for each column that it knows, such as the quantity. */
+            /** @description The columns that were read. Each key is Bazaar's name for a column, and its value is that column's heading in your file. */
             readonly columns: {
                 readonly [key: string]: string;
             };
@@ -1370,7 +1370,7 @@ export interface components {
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description What the payment provider should hold: the orders' totals less their refunds, without money that was paid outside the provider. It can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if `missingOrders` lists an order, if another purchase has one of the same payment references, or if staff ever settled the purchase by hand. */
+            /** @description How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order. */
             readonly providerBalanceMinor?: number;
             /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts. */
             readonly version?: number;
@@ -1380,21 +1380,21 @@ export interface components {
                 /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
-                 * @description How the order was paid. `unstated` means that nobody has said how, and that the order has no payment reference of its own. An exchange's new order can be `unstated` even if it shows a reference that was copied from the old order.
+                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. In an exchange, the new order may inherit the old order's reference, but that does not count as recording a payment.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
                 /** @description What the buyer has yet to pay for this order, if anything. */
                 readonly unpaidMinor?: number;
-                /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much is unpaid, for example because an unrelated order has the same payment reference. */
+                /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. */
                 readonly unpaidUnknown?: boolean;
             }[];
             /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
-            /** @description Up to 20 orders of other purchases that have one of this purchase's payment references. Such an order is listed even if a restore has dropped it. */
+            /** @description The numbers of up to 20 orders that do not belong to this purchase, but name one of its payments as their reference. The list can include an order that was lost when the market was restored from a backup. */
             readonly sharedWith?: readonly number[];
-            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted: after a payment of 80 for an order of 100, a refund of 30 makes 10 payable. */
+            /** @description The total to refund through the payment provider, whether it has been paid yet or not. It includes the price difference of an exchange for cheaper goods. If the buyer paid only in part, the unpaid amount is subtracted. For example, if the buyer paid 80.00 of 100.00 and you record a refund of 30.00, the provider is to refund 10.00. */
             readonly payableMinor?: number;
             /** @description The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
@@ -1414,7 +1414,7 @@ export interface components {
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
@@ -1440,7 +1440,7 @@ export interface components {
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description The amount that the problem concerns, such as a failed refund that the buyer is still owed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
                 readonly amountMinor: number;
             };
         };
@@ -1462,13 +1462,13 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee" | "order";
             /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description The corrected reference. If you leave it out, the refund keeps its old reference. However, changing `paidElsewhere` drops the old reference. */
+            /** @description The corrected reference. If you leave it out, the refund keeps its old reference, unless the correction changes `paidElsewhere`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
-            /** @description If true, any extra refund that this correction causes counts as paid outside the payment provider. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. Correcting the 5.00 to 1.00 then causes an extra refund of the missing 4.00. Default: false. */
+            /** @description A correction can make Bazaar add an extra refund. If this field is true, the extra refund counts as paid outside the payment provider. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. Default: false. */
             readonly freedPaidElsewhere?: boolean;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
@@ -1503,7 +1503,7 @@ export interface components {
              */
             readonly opensAt?: string;
             /**
-             * @description How the stock limits the number of admitted buyers. `scarcest` sets aside `unitsPerBuyer` of every item for each admitted buyer, so one nearly sold-out item slows the whole queue. `total`, the default, admits buyers according to the combined stock of all items.
+             * @description How many buyers a sale of several items admits at once. With `total`, the default, it admits as many as the items' combined stock can serve. With `scarcest`, it admits only as many as could each buy `unitsPerBuyer` units of the item that is closest to selling out. One scarce item then slows the whole queue.
              * @enum {string}
              */
             readonly pacing?: "scarcest" | "total";
@@ -1511,7 +1511,7 @@ export interface components {
         readonly SaleWarning: {
             /** @enum {string} */
             readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms";
-            /** @description The sale's name. In a `bypassed-terms` warning, it is instead the name of an item whose purchase limits or sale dates buyers can avoid by buying a bundle. */
+            /** @description The name of the sale or item that the warning is about. Only `bypassed-terms` is about an item: it warns that buyers can get around the item's purchase limits or sale dates by buying it in a bundle. */
             readonly name: string;
             readonly title: string;
             readonly meaning: string;
@@ -1535,9 +1535,9 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default each unit leaves the location where the order reserved it. If that location's unit has already gone to another buyer, the parcel takes the unit that was reserved for that buyer elsewhere (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. If you have already shipped that unit with another order, Bazaar takes the other order's reserved unit instead (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
-            /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. If you list any units of an order's line, list all that the parcel has of that line, including a bundle's components. The other lines are sent from `location`. */
+            /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. You may leave out a whole line of the order, which is then shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components. */
             readonly parts?: readonly {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
@@ -1634,7 +1634,7 @@ export interface components {
             readonly restock?: boolean;
             /** @description The location for returned units. Default: their original location. */
             readonly location?: string;
-            /** @description The location at which the packer could not find the sold units. Send it when you write those units off with `restock: false`. */
+            /** @description If sold units are missing from the shelf, you write them off by recording a return with `restock: false`. This field names the location where they are missing. */
             readonly missingAt?: string;
             /** @description The amount to refund. By default it is the returned units' price, with their share of discounts and tax, less their share of earlier refunds. */
             readonly refundMinor?: number;
@@ -1673,7 +1673,7 @@ export interface components {
             }[];
             /** @description The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused. */
             readonly differenceMinor?: number;
-            /** @description The id of the customer's offer from a waiting list. The new order takes the offered units at the offer's prices, and `lines` must match the offer. */
+            /** @description If a waiting list has offered the replacement goods to this customer, send the offer's id here. The new order takes the offered units at the offer's prices, and `lines` must match the offer. */
             readonly offer?: string;
             /** @description Whether the exchange's price difference is paid or refunded outside the payment provider, for example in cash. */
             readonly paidElsewhere?: boolean;
@@ -1702,7 +1702,7 @@ export interface components {
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
             readonly coversBundles?: boolean;
-            /** @description If this field is set, Bazaar limits the units per buyer in each sale that you create without `unitsPerBuyer`. It uses the highest purchase limit of the sale's items, or this number if they have no limits. If the field is not set, such a sale gets no `unitsPerBuyer`. */
+            /** @description The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. Without this setting, `unitsPerBuyer` has no default, even for items with limits. */
             readonly saleUnitsPerBuyer?: number;
         };
         /**
@@ -1787,7 +1787,7 @@ export interface components {
             readonly line?: number;
             /** @description The `refundId` of the refund that this one replaces. */
             readonly corrects?: number;
-            /** @description If Bazaar added this refund because of a correction: that correction's `refundId`. Suppose that you refund 5.00 of a 12.50 mug, so that its later return refunds the other 7.50. If you then correct the 5.00 to 1.00, Bazaar adds a refund of the missing 4.00. */
+            /** @description Present if Bazaar added this refund when you corrected an earlier one. The value is the correction's `refundId`. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. */
             readonly freedBy?: number;
             /** @description The refund's id within its order. Returns, refunds and the cancellation are numbered together, from 1. */
             readonly refundId?: number;
@@ -1832,7 +1832,7 @@ export interface components {
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
-            /** @description The location to which the units were returned. If the return instead wrote off units that could not be found (`missingAt`), the location that lacked them. Absent if the request named no location. */
+            /** @description The location to which the units were returned. For units that were written off as missing, this is the location that the request named in `missingAt`. Absent if the request named no location. */
             readonly location?: string;
             /** @description What the return refunds. In the change feed, returns from before Bazaar 0.4 lack this field. Each of those refunded the price of its units. */
             readonly refundMinor?: number;
@@ -1918,7 +1918,7 @@ export interface components {
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
-                /** @description How many units Bazaar would read in total with this choice. For example, if two columns could hold the quantities, each column is a choice, and this is its sum. */
+                /** @description The total of the file's quantities if you pick this choice. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column. */
                 readonly units?: number;
             }[];
         };
