@@ -237,7 +237,7 @@ test("the tour's functions have fewer than 1,000 lines together, including their
 test("the tour's steps in Bazaar prevent exactly the faults of the small implementation, and each says what to skip", () => {
   const faultsIn = (text: string): ReadonlySet<string> => new Set(text.match(/\*\*.+?\*\*/g));
   const steps = ["The order", "The cached look-up"].flatMap((title) => stepsUnder(tourPath, title));
-  for (const step of steps) assert.match(step, /^(?=.*\*\*)(?=.*\bSkip )/s);
+  for (const step of steps) assert.match(step, /^(?=.*\*\*)(?=.*\b[Ss]kip )/s);
   assert.deepEqual(faultsIn(steps.join()), faultsIn(stepsUnder(tourPath, "The small").join()));
 });
 

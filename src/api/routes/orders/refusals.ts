@@ -94,7 +94,7 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
   "nothing-to-write-off": {
     status: 409,
     meaning:
-      "The cancellation has `restock: false`, which writes off the units that come back. But in this order the customer sold units to the market (type `sell`), so none come back. Cancel it without `restock`.",
+      "The cancellation has `restock: false`, which would write off any units that come back. But in this order the customer sold units to the market (type `sell`), so none come back. Cancel it without `restock`.",
     message:
       "This order is of type sell, so cancelling it brings no units back, and restock does not apply. Leave out the field restock.",
   },
