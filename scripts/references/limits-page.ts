@@ -137,7 +137,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     [
       "purchase counts, of which Bazaar keeps one for each customer of each item that has `maxPerCustomer`",
       latestCustomerRules.purchaseCountsMax,
-      `422 for a purchase that would add a count, such as a customer's first purchase of a limited item. Bazaar starts to make room above ${formatNumber(latestCustomerRules.purchaseCountsKept)} counts. It deletes the counts of items that are retired, past their \`availableUntil\` or no longer limited, beginning with the oldest item. If such an item is sold again, its customers' earlier purchases no longer count towards its limit.`,
+      `Bazaar answers 422 if a purchase needs a new count, as when a customer buys such an item for the first time. Bazaar starts to make room above ${formatNumber(latestCustomerRules.purchaseCountsKept)} counts. It deletes the counts of items that are retired, past their \`availableUntil\` or no longer limited, beginning with the oldest item. If such an item is sold again, its customers' earlier purchases no longer count towards its limit.`,
     ],
   ],
   Files: [

@@ -98,7 +98,7 @@ export const dataSubcommands = {
     },
     notes: [
       "`recover` also takes the flags of `up`, so give it the market's usual settings. With etcd or PostgreSQL, it also works with an empty data directory.",
-      "`recover` lists your choices, and counts the orders that each choice would keep. To count them, it needs disk space for one more database in the data directory.",
+      "`recover` lists the ways to recover the market, and counts the orders that each would keep. To count them, it needs disk space for one more database in the data directory.",
       "When you restore an earlier time with --until, Bazaar normally keeps the later shipments, refunds and cancellations of the restored orders. Use --undo to leave such changes out. For example, `--undo cancellations` reopens the orders that were cancelled after that time.",
       "If you ran a test copy of the market with the same --archive, the archive also contains what you did in that copy. A restore could then apply the copy's shipments, refunds, erasures and key revocations to your real shop. To prevent that, add `--undo ID` with the id that `recover` prints for the copy.",
     ],
@@ -140,7 +140,7 @@ export const dataSubcommands = {
     },
     notes: [
       "Start the new market with `up --data DIR`. If you gave --log to `restore`, give the same to `up`.",
-      "With --keep-log, FILE may be a replica's log, such as data/order-1/log, if Bazaar has not yet deleted old entries from that log.",
+      "To rebuild a stopped market's databases without a backup, use --keep-log, and give a replica's log as FILE, such as data/order-1/log. This works if Bazaar has not yet deleted old entries from that log.",
     ],
   }),
   archive: subcommand({

@@ -40,7 +40,7 @@ export const processSubcommands = {
     flags: { "one-way": toggle("block only what A sends to B"), data },
     notes: [
       "Connections stay open, and blocked data arrives after `heal`. Connections of clients are not affected.",
-      "In a market that was started with --protocol, a cut can also lose requests between servers. If such a request times out while it is blocked, it is not delivered after `heal`.",
+      "If the market runs a published system's protocol (`up --protocol`), a cut can also lose requests between servers. If such a request times out while it is blocked, it is not delivered after `heal`.",
       "A and B are names of processes, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`, as in `cut leader followers`.",
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),

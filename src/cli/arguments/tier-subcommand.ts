@@ -22,6 +22,6 @@ export const tier = subcommand({
   },
   notes: [
     `SYSTEM is one of ${dialectNames.join(", ")}. ROLE is catalog, order or frontend; start them in that order. N is the server's number, by default 1: \`tier flask order 2\` runs the second order server.`,
-    'An address file looks like `{"order-2": "10.0.0.5:20002", "catalog-1": {"mine": true}}`. Mark a tier "mine" if you run it yourself, so that `up --addresses` does not start it. For asterix, "redis" is the address of a Redis for the cache.',
+    'The file for --addresses looks like `{"order-2": "10.0.0.5:20002", "catalog-1": {"mine": true}}`. Mark a tier "mine" if you run it yourself, so that `up --addresses` does not start it. For asterix, "redis" is the address of a Redis for the cache.',
   ],
 });

@@ -239,7 +239,7 @@ export const api = featureApi({
     bazaar_access_refusals_total: {
       type: "counter",
       labels: ["reason"],
-      help: "Requests that were refused for wrong credentials, for exceeding a rate limit, or because the front-end could not check their key. The last case has the reason `unknown`.",
+      help: "Requests that were refused for wrong credentials, for exceeding a rate limit, or because the front-end could not check their key. If the key could not be checked, the label `reason` is `unknown`.",
     },
   },
 });

@@ -42,7 +42,10 @@ const orderHistoryRoute = route("GET /orders/:number/history", {
 
 const changeBeforeRestoreSchema = reply(
   {
-    position: describe("The position that the change had in the market before the restore.", integer),
+    position: describe(
+      "If a restore has carried this change over, this is the position that it had in the old market.",
+      integer,
+    ),
     kind: string,
     number: describe("The order's number.", integer),
   },

@@ -9,12 +9,12 @@ import { integer, string } from "../../http/schemas/replies.ts";
 import { holdReply } from "./schemas.ts";
 
 const refundCauseField = describe(
-  "Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the version or total in your confirmation does not match the hold. A confirmation without `version` expects version 1. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought.",
+  "Why Bazaar refused to create an order for a buyer's payment. `contents-changed` means that a held bundle now has other components. `hold-changed` means that the hold does not have the version or total that your confirmation expected. `paid-twice` means that another payment came first. Any other value, such as `insufficient-stock`, says why the units can no longer be bought.",
   string,
 );
 
 const paymentReferenceField = describe(
-  "In a `payment-refused` change: the reference of the refused payment. Empty if its customer was erased.",
+  "In a `payment-refused` change: the reference of the payment for which Bazaar refused to create an order. It is empty if the customer was erased.",
   string,
 );
 

@@ -52,11 +52,11 @@ const importSummarySchema = namedSchema(
       ),
       warningCount: integer,
       warnings: describe(
-        `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. The list has at most ${importLimits.listed} warnings.`,
+        `Warnings about data that the import skips or shortens, and about possible mistakes, such as new items without stock. The list has at most ${importLimits.listed} warnings.`,
         array(fileWarningSchema),
       ),
       format: describe(
-        `The file's format: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
+        `The file's format: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for Bazaar's own export, or \`table\` for any other file.`,
         string,
       ),
       ...tableReadingFields,
@@ -72,15 +72,18 @@ const importSummarySchema = namedSchema(
               "Your name for this delivery of goods, as you first sent it in the parameter `delivery`.",
               string,
             ),
-            units: describe("The units that the delivery adds, or has added earlier.", integer),
+            units: describe(
+              "The number of units that the delivery adds to the stock. If you import a delivery again, this is the number that the first import added.",
+              integer,
+            ),
             skippedUnits: describe(
-              "The units in skipped rows, such as rows of unknown items. To add them later, import only those rows under a new delivery name, because each name adds units only once.",
+              "The units in skipped rows, such as rows of unknown items. Importing the same delivery again does not add them. Put those rows in a file of their own, and import it with a new name in the parameter `delivery`.",
               integer,
             ),
           },
           {
             alreadyAddedAt: describe(
-              "When an earlier request added this delivery. If the field is present, this request added nothing.",
+              "If you import the same delivery again, Bazaar adds no stock, and this field shows the time of the first import.",
               string,
             ),
           },
@@ -91,11 +94,11 @@ const importSummarySchema = namedSchema(
         integer,
       ),
       unknownItems: describe(
-        `The first ${importLimits.listedUnknown} of the rows that \`skipUnknown\` has skipped.`,
+        `The first ${importLimits.listedUnknown} rows that were skipped because they name an unknown item.`,
         array(reply({ line: integer }, { name: string, sku: string })),
       ),
       doubtfulLocations: describe(
-        "Locations in the file that may be existing ones under another name. Say what each one is, by importing again with the parameter `newLocation` or `sameLocation`.",
+        "Locations in the file that may be existing ones under another name. Import the file again, and name each one in the parameter `newLocation` if it is a different place, or in `sameLocation` if it is not.",
         array(string),
       ),
     },

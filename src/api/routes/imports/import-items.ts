@@ -135,7 +135,7 @@ export const importOptions = {
 type ImportOptions = ValuesOf<typeof importOptions>;
 
 const choices = describe(
-  "The possible answers, if Bazaar needs you to say how to read the file. Pick one, and send the file again with its `answer` as a query parameter.",
+  "The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`.",
   array(
     reply(
       {
@@ -147,7 +147,7 @@ const choices = describe(
       },
       {
         units: describe(
-          "The total of the file's quantities if you pick this choice. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column.",
+          "The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column.",
           integer,
         ),
       },

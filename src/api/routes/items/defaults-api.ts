@@ -12,7 +12,7 @@ import { annotate, describe, object, optional } from "../../http/schemas/reader.
 import { boolean, data, namedSchema, nullable, reply } from "../../http/schemas/replies.ts";
 
 const saleUnitsPerBuyerField = describe(
-  "The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. Without this setting, `unitsPerBuyer` has no default, even for items with limits.",
+  "The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. If `saleUnitsPerBuyer` is not set, a new sale has a `unitsPerBuyer` only if you give it one.",
   integerIn(1, requestLimits.quantityMax),
 );
 const defaultsReply = data(
@@ -31,7 +31,7 @@ const defaultsChangeBody = namedSchema(
     coversBundles: optional(flag),
     saleUnitsPerBuyer: optional(
       describe(
-        "The `unitsPerBuyer` of a new sale whose items have no purchase limits (`maxPerOrder` or `maxPerCustomer`). `null` removes this default.",
+        "How many units an admitted buyer may take by default in a new sale. This number is used if the sale's items have neither `maxPerOrder` nor `maxPerCustomer`. `null` removes this default.",
         nullable(saleUnitsPerBuyerField),
       ),
     ),

@@ -45,11 +45,14 @@ export const api = featureApi<LiveStreams>({
     }),
   ],
   metrics: {
-    bazaar_live_pages: { type: "gauge", help: "Open connections that watch live stock." },
-    bazaar_live_pages_max: { type: "gauge", help: "The limit on connections that watch live stock." },
+    bazaar_live_pages: {
+      type: "gauge",
+      help: "Open connections to `GET /live`, which streams stock changes to web pages.",
+    },
+    bazaar_live_pages_max: { type: "gauge", help: "The limit on open connections to `GET /live`." },
     bazaar_live_streams: {
       type: "gauge",
-      help: "Number of different items and products whose live stock is being watched.",
+      help: "Number of different items and products whose stock clients are watching through `GET /live`.",
     },
     bazaar_live_reads_total: {
       type: "counter",
@@ -61,12 +64,12 @@ export const api = featureApi<LiveStreams>({
     },
     bazaar_live_slow_pages_total: {
       type: "counter",
-      help: "Connections for live stock that were closed because the web page did not read its events.",
+      help: "Connections to `GET /live` that were closed because the web page did not read its events.",
     },
     bazaar_live_refusals_total: {
       type: "counter",
       labels: ["limit"],
-      help: "Requests for live stock that were refused because of a limit. The label names the limit.",
+      help: "Requests to `GET /live` that were refused because of a limit. The label names the limit.",
     },
   },
 });

@@ -40,17 +40,17 @@ const transferKeyMeaning =
 const outcomeFacts = {
   at: timestamp,
   current: describe(
-    "False if the purchase's payments or refunds have changed since this record was made.",
+    "False if the purchase's payments or refunds have changed since the settlement or payout was recorded.",
     boolean,
   ),
   failedMinor: describe(
-    "The total of the refunds that were known to have failed at the payment provider when this record was made.",
+    "The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded.",
     integer,
   ),
 };
 
 export const paidField = describe(
-  "How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. In an exchange, the new order may inherit the old order's reference, but that does not count as recording a payment.",
+  "How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. An exchange's new order can be `unstated` although it has a reference, if that reference was copied from the old order.",
   stringEnum(...paymentWays, "unstated"),
 );
 
@@ -164,7 +164,7 @@ export const paymentBody = annotate(
       ),
       reference: optional(
         describe(
-          "The payment's id, if `paid` is `provider`. If you leave it out for an order that an exchange placed, that order takes the reference of the earlier order.",
+          "The payment's id, if `paid` is `provider`. If you leave it out for the new order of an exchange, Bazaar copies the old order's reference, unless the two orders have different customers.",
           text,
         ),
       ),

@@ -60,11 +60,11 @@ const paymentFields = {
   netMinor: optionalAmount("Payments minus refunds."),
   taxes: optional(describe("Each tax that was collected or refunded in this period.", array(taxSchema))),
   unpaidMinor: optionalAmount(
-    "With `unpaid=true`: the amount that buyers still owe today for this period's orders.",
+    "The amount that buyers still owe today for this period's orders. Request the report with `unpaid=true` to get this field.",
   ),
   unpaidUnknown: optional(
     describe(
-      "With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe.",
+      "The number of orders for which Bazaar cannot tell how much the buyer still owes. `unpaidMinor` leaves these orders out. Both fields need the query parameter `unpaid=true`.",
       integer,
     ),
   ),

@@ -67,7 +67,7 @@ const entryFields = object("an entry", {
   ),
   reference: optionalOrNull(
     describe(
-      "Your own label. When units are offered to the customer, the hold that reserves them gets it as its `reference`.",
+      "Your own label. Bazaar copies it to the hold that it creates when it offers units to the customer.",
       text,
     ),
   ),

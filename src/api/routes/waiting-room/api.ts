@@ -309,7 +309,7 @@ const routes: readonly Route<WaitingRooms>[] = [
       commands: ["issue-admission"],
       counter: {
         name: "bazaar_issued_admissions_total",
-        help: "Answered requests to issue an admission, by outcome.",
+        help: "Answered requests to let a customer skip a sale's queue, by outcome.",
       },
     },
     handle: (call, { saleReads: reads }: WaitingRooms) =>

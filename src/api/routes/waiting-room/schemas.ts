@@ -189,7 +189,7 @@ export const saleReply = namedSchema(
       ),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
-        "Seconds until admissions begin. Bazaar tells the buyers in a large crowd to pause for a long time between polls. After the sale opens or the market is restored, it waits for those pauses to end, so that nobody misses their turn.",
+        "The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/reference/sales.md).",
         integer,
       ),
     },

@@ -61,7 +61,7 @@ const warningReply = namedSchema(
   reply({
     kind: stringEnum(...Object.keys(warningTexts)),
     name: describe(
-      "The name of the sale or item that the warning is about. Only `bypassed-terms` is about an item: it warns that buyers can get around the item's purchase limits or sale dates by buying it in a bundle.",
+      "The name of the sale that the warning is about. A warning of the kind `bypassed-terms` names an item instead. Buyers can get around that item's purchase limits or sale dates by buying it in a bundle.",
       string,
     ),
     title: string,

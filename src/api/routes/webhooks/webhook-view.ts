@@ -64,7 +64,7 @@ export const webhookFields = {
     stringEnum("active", "failing", "failed"),
   ),
   delivered: describe(
-    "The log position up to which all changes of the webhook's types were delivered or skipped.",
+    "Up to this position in the log, every change that the webhook subscribes to has been delivered or skipped.",
     integer,
   ),
   addedAt: timestamp,
@@ -73,7 +73,10 @@ const failingChange = namedSchema(
   "FailingChange",
   reply({
     change: describe("The change's id.", string),
-    error: describe("The receiver's last status, such as `status 500`, or why it gave none.", string),
+    error: describe(
+      "The HTTP status with which your server last answered this change, such as `status 500`, or the reason why no answer came.",
+      string,
+    ),
     since: describe(
       "When the first attempt to deliver this change failed. Resuming the webhook or changing its URL resets this time.",
       timestamp,
@@ -83,14 +86,17 @@ const failingChange = namedSchema(
 export const failureFields = {
   error: string,
   failingSince: timestamp,
-  failing: describe("The changes whose last attempt has failed, oldest first.", array(failingChange)),
+  failing: describe(
+    "The changes that Bazaar failed to deliver at its last attempt, oldest first.",
+    array(failingChange),
+  ),
   pending: describe(
     "The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is.",
     integer,
   ),
 };
 const behindSeconds = describe(
-  "Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped.",
+  "The age of the oldest change that the webhook has yet to deliver, including changes whose delivery is failing. This field appears only when you list the webhooks.",
   integer,
 );
 export const overlapEndsAt = describe(

@@ -52,7 +52,7 @@ export const soldSkuField = {
 };
 
 const usedItemsSchema = describe(
-  "For a bundle: the units of other items that each of its units contained.",
+  "If the line's item is a bundle, this field lists the components that the buyer gets.",
   array(reply({ id: integer, name: string, units: integer }, { ...soldSkuField, from: sourceLocations })),
 );
 
@@ -86,7 +86,7 @@ export const purchaseRequiredFields = {
 };
 export const purchaseOptionalFields = {
   name: describe(
-    "The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead.",
+    "The item's name. `name`, `quantity` and `price` are absent if there are several lines. They can also be absent if you sent a single item in `lines`, so read the reply's `lines` instead.",
     string,
   ),
   quantity: integer,
@@ -252,19 +252,22 @@ export const orderOptionalFields = {
     "The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again.",
     integer,
   ),
-  refundId: describe("The id of the cancellation's refund.", integer),
+  refundId: describe("The id of the refund that Bazaar recorded when the order was cancelled.", integer),
   refundBreakdown: refundBreakdownSchema,
-  refundReversedAt: describe("When the cancellation's refund was reversed or corrected.", timestamp),
+  refundReversedAt: describe(
+    "The time at which the refund for cancelling this order was reversed or corrected.",
+    timestamp,
+  ),
   refundOwedMinor: describe(
-    "What the shop owes the buyer because the cancellation's refund was reversed, which left the buyer with neither the goods nor the money.",
+    "If you cancel an order and then reverse its refund, the buyer has neither the goods nor the money. This field is the amount that you owe them.",
     integer,
   ),
   refundCorrectedBy: describe(
-    "If the cancellation's refund was corrected: the id of the refund that replaced it.",
+    "If you cancelled the order and then corrected its refund, this is the id of the new refund.",
     integer,
   ),
   refundPaidElsewhere: describe(
-    "True if the cancellation's refund was paid without the payment provider.",
+    "True if the refund for cancelling this order was paid outside the payment provider.",
     boolean,
   ),
   paidElsewhereMinor: describe(
@@ -276,7 +279,7 @@ export const orderOptionalFields = {
     integer,
   ),
   returnableMinor: describe(
-    "For each line, what a return of all its remaining units would refund. The field appears once an earlier refund affects these amounts. Until then, a return refunds what the buyer paid for the units. If reversing a refund has left you owing the buyer money for a line, the line's amount can include that debt (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field.",
+    "For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field.",
     array(integer),
   ),
   owedMinor: describe(
@@ -302,14 +305,17 @@ export const orderOptionalFields = {
   ),
   metadata: metadataReply,
   payoutNote: describe(
-    "A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. If the order was placed with that key already in its metadata, the initial value is not shown here, because the buyer may have written it.",
+    "A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. The metadata with which the order was placed never produces a note, because the buyer may have written that metadata.",
     string,
   ),
   holdReference: describe(
     "The reference of the hold that became this order, if it differs from the order's `reference`.",
     string,
   ),
-  paid: describe("How the order was paid, if a request has said so explicitly.", stringEnum(...paymentWays)),
+  paid: describe(
+    "How the order was paid, if you have recorded that explicitly, for example with `POST /orders/{number}/payment`.",
+    stringEnum(...paymentWays),
+  ),
   paidMinor: describe(
     "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`.",
     integer,
@@ -386,7 +392,7 @@ export const placedOrderReply = namedSchema(
       ...purchaseOptionalFields,
       ...orderOptionalFields,
       cancelledAt: describe(
-        "When the order was cancelled. This field can appear when you repeat a hold's confirmation with `ifExpired`, because the reply then shows the existing order as it is now.",
+        "When the order was cancelled. If you confirm a hold a second time with `ifExpired`, you get its existing order, which may have been cancelled by then.",
         timestamp,
       ),
       returns: array(orderReturnSchema),
@@ -409,7 +415,7 @@ export const orderReply = namedSchema(
       array(orderReturnSchema),
     ),
     warnings: describe(
-      "Warnings for staff, of two kinds. One kind describes the refunds that are listed in `misallocated`. The other says that your refund or return has cleared a debt to the buyer (`owedMinor`) without paying all of it. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may take 10.00 to be the right refund for the mug. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md).",
+      "Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`).",
       array(string),
     ),
     misallocated: describe(
@@ -436,6 +442,9 @@ export const orderReply = namedSchema(
       ),
     ),
     balance: balanceReply,
-    hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
+    hold: describe(
+      "The id of the hold that became this order. The change feed shows this field in changes of the kind `order-placed`.",
+      secret,
+    ),
   }),
 );

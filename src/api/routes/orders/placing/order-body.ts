@@ -42,7 +42,7 @@ const orderTextFields = {
   reference: optionalOrNull(describe("Your own label, by which orders can be listed.", text)),
   customer: optionalOrNull(
     describe(
-      "Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers).",
+      "Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers).",
       text,
     ),
   ),

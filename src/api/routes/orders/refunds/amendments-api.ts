@@ -99,7 +99,7 @@ const correctionBody = convert(
     ),
     freedPaidElsewhere: optional(
       describe(
-        "A correction can make Bazaar add an extra refund. If this field is true, the extra refund counts as paid outside the payment provider. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. Default: false.",
+        "Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. If this field is true, such an added refund counts as paid outside the payment provider. Default: false.",
         flag,
       ),
     ),

@@ -47,13 +47,13 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. If you have already shipped that unit with another order, Bazaar takes the other order's reserved unit instead (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. Two orders can swap units: if you have sent Ada the mug that was reserved for Ben, his parcel takes the mug that was reserved for her (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
   parts: optional(
     describe(
-      "Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. You may leave out a whole line of the order, which is then shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components.",
+      "Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. Lines of the parcel that this list does not mention are shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components.",
       list("parts", pickedPart, requestLimits.partsPerOrder),
     ),
   ),
