@@ -246,7 +246,7 @@ export interface components {
             readonly currency: string;
             /** Format: date-time */
             readonly at: string;
-            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. They can also be absent if you sent a single item in `lines`, so read the reply's `lines` instead. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -257,25 +257,25 @@ export interface components {
             readonly grandTotalMinor?: number;
             /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again. */
             readonly refundMinor?: number;
-            /** @description The id of the cancellation's refund. */
+            /** @description The id of the refund that Bazaar recorded when the order was cancelled. */
             readonly refundId?: number;
             readonly refundBreakdown?: components["schemas"]["RefundBreakdown"];
             /**
              * Format: date-time
-             * @description When the cancellation's refund was reversed or corrected.
+             * @description The time at which the refund for cancelling this order was reversed or corrected.
              */
             readonly refundReversedAt?: string;
-            /** @description What the shop owes the buyer because the cancellation's refund was reversed, which left the buyer with neither the goods nor the money. */
+            /** @description If you cancel an order and then reverse its refund, the buyer has neither the goods nor the money. This field is the amount that you owe them. */
             readonly refundOwedMinor?: number;
-            /** @description If the cancellation's refund was corrected: the id of the refund that replaced it. */
+            /** @description If you cancelled the order and then corrected its refund, this is the id of the new refund. */
             readonly refundCorrectedBy?: number;
-            /** @description True if the cancellation's refund was paid without the payment provider. */
+            /** @description True if the refund for cancelling this order was paid outside the payment provider. */
             readonly refundPaidElsewhere?: boolean;
             /** @description The part of `refundedMinor` that was paid outside the payment provider. If the field is absent, its value is 0. */
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, what a return of all its remaining units would refund. The field appears once an earlier refund affects these amounts. Until then, a return refunds what the buyer paid for the units. If reversing a refund has left you owing the buyer money for a line, the line's amount can include that debt (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
+            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price. */
             readonly owedMinor?: number;
@@ -288,12 +288,12 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
-            /** @description A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. If the order was placed with that key already in its metadata, the initial value is not shown here, because the buyer may have written it. */
+            /** @description A note to staff about a problem with paying the order's refunds. A payout program can write it by changing the order's `metadata.payout`. The metadata with which the order was placed never produces a note, because the buyer may have written that metadata. */
             readonly payoutNote?: string;
             /** @description The reference of the hold that became this order, if it differs from the order's `reference`. */
             readonly holdReference?: string;
             /**
-             * @description How the order was paid, if a request has said so explicitly.
+             * @description How the order was paid, if you have recorded that explicitly, for example with `POST /orders/{number}/payment`.
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
@@ -320,7 +320,7 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings for staff, of two kinds. One kind describes the refunds that are listed in `misallocated`. The other says that your refund or return has cleared a debt to the buyer (`owedMinor`) without paying all of it. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may take 10.00 to be the right refund for the mug. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). */
+            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). */
             readonly warnings?: readonly string[];
             /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
@@ -332,7 +332,7 @@ export interface components {
                 readonly exchangedFor?: number;
             }[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description In the feed's `order-placed`: the hold that became this order. */
+            /** @description The id of the hold that became this order. The change feed shows this field in changes of the kind `order-placed`. */
             readonly hold?: string;
         };
         readonly NewOrder: {
@@ -350,7 +350,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -389,7 +389,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -426,7 +426,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -462,7 +462,7 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -480,7 +480,7 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -496,7 +496,7 @@ export interface components {
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -556,7 +556,7 @@ export interface components {
              * @description The deadline for confirming the hold.
              */
             readonly expiresAt: string;
-            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. If the request used `lines`, they may be absent even for one line, so read `lines` instead. */
+            /** @description The item's name. `name`, `quantity` and `price` are absent if there are several lines. They can also be absent if you sent a single item in `lines`, so read the reply's `lines` instead. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -591,7 +591,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -614,7 +614,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -635,7 +635,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Identifies the customer in order lists, purchase limits and erasure (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -688,7 +688,7 @@ export interface components {
              * @enum {string}
              */
             readonly status: "active" | "failing" | "failed";
-            /** @description The log position up to which all changes of the webhook's types were delivered or skipped. */
+            /** @description Up to this position in the log, every change that the webhook subscribes to has been delivered or skipped. */
             readonly delivered: number;
             /** Format: date-time */
             readonly addedAt: string;
@@ -701,11 +701,11 @@ export interface components {
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
-            /** @description The changes whose last attempt has failed, oldest first. */
+            /** @description The changes that Bazaar failed to deliver at its last attempt, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
             /** @description The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is. */
             readonly pending?: number;
-            /** @description Only in the list of webhooks: the age of the oldest change that has not been delivered. A failing change counts until it is delivered or skipped. */
+            /** @description The age of the oldest change that the webhook has yet to deliver, including changes whose delivery is failing. This field appears only when you list the webhooks. */
             readonly behindSeconds?: number;
             /**
              * Format: date-time
@@ -743,9 +743,9 @@ export interface components {
                 };
             }[];
             readonly warningCount: number;
-            /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. The list has at most 100 warnings. */
+            /** @description Warnings about data that the import skips or shortens, and about possible mistakes, such as new items without stock. The list has at most 100 warnings. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
-            /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
+            /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for Bazaar's own export, or `table` for any other file. */
             readonly format: string;
             readonly encoding: string;
             /** @description The columns that were read. Each key is Bazaar's name for a column, and its value is that column's heading in your file. */
@@ -761,22 +761,22 @@ export interface components {
             readonly delivery?: {
                 /** @description Your name for this delivery of goods, as you first sent it in the parameter `delivery`. */
                 readonly name: string;
-                /** @description The units that the delivery adds, or has added earlier. */
+                /** @description The number of units that the delivery adds to the stock. If you import a delivery again, this is the number that the first import added. */
                 readonly units: number;
-                /** @description The units in skipped rows, such as rows of unknown items. To add them later, import only those rows under a new delivery name, because each name adds units only once. */
+                /** @description The units in skipped rows, such as rows of unknown items. Importing the same delivery again does not add them. Put those rows in a file of their own, and import it with a new name in the parameter `delivery`. */
                 readonly skippedUnits: number;
-                /** @description When an earlier request added this delivery. If the field is present, this request added nothing. */
+                /** @description If you import the same delivery again, Bazaar adds no stock, and this field shows the time of the first import. */
                 readonly alreadyAddedAt?: string;
             };
             /** @description How many rows of unknown items were skipped because you sent `skipUnknown`. */
             readonly unknownCount?: number;
-            /** @description The first 10000 of the rows that `skipUnknown` has skipped. */
+            /** @description The first 10000 rows that were skipped because they name an unknown item. */
             readonly unknownItems?: readonly {
                 readonly line: number;
                 readonly name?: string;
                 readonly sku?: string;
             }[];
-            /** @description Locations in the file that may be existing ones under another name. Say what each one is, by importing again with the parameter `newLocation` or `sameLocation`. */
+            /** @description Locations in the file that may be existing ones under another name. Import the file again, and name each one in the parameter `newLocation` if it is a different place, or in `sameLocation` if it is not. */
             readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {
@@ -869,7 +869,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid: "provider" | "elsewhere" | "unpaid";
-            /** @description The payment's id, if `paid` is `provider`. If you leave it out for an order that an exchange placed, that order takes the reference of the earlier order. */
+            /** @description The payment's id, if `paid` is `provider`. If you leave it out for the new order of an exchange, Bazaar copies the old order's reference, unless the two orders have different customers. */
             readonly reference?: string;
             /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
             readonly amountMinor?: number;
@@ -1075,7 +1075,7 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
-            /** @description Seconds until admissions begin. Bazaar tells the buyers in a large crowd to pause for a long time between polls. After the sale opens or the market is restored, it waits for those pauses to end, so that nobody misses their turn. */
+            /** @description The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/reference/sales.md). */
             readonly admitsIn?: number;
         };
         /**
@@ -1164,7 +1164,7 @@ export interface components {
             readonly quantity?: number;
             /** @description The customer who waits. Required unless the request has a buyer's token. */
             readonly customer?: string;
-            /** @description Your own label. When units are offered to the customer, the hold that reserves them gets it as its `reference`. */
+            /** @description Your own label. Bazaar copies it to the hold that it creates when it offers units to the customer. */
             readonly reference?: string;
             /** @description For how many seconds offered units stay reserved for the customer. Only a caller with an API key may set this. */
             readonly expiresIn?: number;
@@ -1215,9 +1215,9 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
-                /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
+                /** @description The amount that buyers still owe today for this period's orders. Request the report with `unpaid=true` to get this field. */
                 readonly unpaidMinor?: number;
-                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe. */
+                /** @description The number of orders for which Bazaar cannot tell how much the buyer still owes. `unpaidMinor` leaves these orders out. Both fields need the query parameter `unpaid=true`. */
                 readonly unpaidUnknown?: number;
             };
             readonly periods: readonly {
@@ -1260,9 +1260,9 @@ export interface components {
                         readonly undetermined: number;
                     };
                 }[];
-                /** @description With `unpaid=true`: the amount that buyers still owe today for this period's orders. */
+                /** @description The amount that buyers still owe today for this period's orders. Request the report with `unpaid=true` to get this field. */
                 readonly unpaidMinor?: number;
-                /** @description With `unpaid=true`: the number of orders that `unpaidMinor` leaves out, because Bazaar cannot tell how much their buyers still owe. */
+                /** @description The number of orders for which Bazaar cannot tell how much the buyer still owes. `unpaidMinor` leaves these orders out. Both fields need the query parameter `unpaid=true`. */
                 readonly unpaidUnknown?: number;
             }[];
             readonly bestSellers: readonly {
@@ -1285,7 +1285,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Pack by the list from a `GET` request, which shows where the units are now. Replies to other requests show where the units were reserved, even if you have since shipped them with another order (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The pick list: which units to take from which location. Before you pack, fetch this list with a `GET` request, such as `GET /to-ship`. In replies to other requests, the list can be outdated: it shows where the units were reserved, even if you have since sent them to another buyer (docs/reference/shipping.md#ship-from-several-locations). */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1380,7 +1380,7 @@ export interface components {
                 /** @description The amount that was recorded as paid. If none was recorded, this is the order's total, or an exchange's price difference, which may be negative. */
                 readonly amountMinor: number;
                 /**
-                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. In an exchange, the new order may inherit the old order's reference, but that does not count as recording a payment.
+                 * @description How the order was paid. It is `unstated` if you have neither recorded a way of payment nor given the order a payment reference. An exchange's new order can be `unstated` although it has a reference, if that reference was copied from the old order.
                  * @enum {string}
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
@@ -1402,9 +1402,9 @@ export interface components {
             readonly settledByHand?: {
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since this record was made. */
+                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
                 readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when this record was made. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
             };
             /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
@@ -1419,9 +1419,9 @@ export interface components {
                 readonly position: number;
                 /** Format: date-time */
                 readonly at: string;
-                /** @description False if the purchase's payments or refunds have changed since this record was made. */
+                /** @description False if the purchase's payments or refunds have changed since the settlement or payout was recorded. */
                 readonly current: boolean;
-                /** @description The total of the refunds that were known to have failed at the payment provider when this record was made. */
+                /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
                 /**
                  * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
@@ -1468,7 +1468,7 @@ export interface components {
             readonly paidElsewhere?: boolean;
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
-            /** @description A correction can make Bazaar add an extra refund. If this field is true, the extra refund counts as paid outside the payment provider. Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. Default: false. */
+            /** @description Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. If this field is true, such an added refund counts as paid outside the payment provider. Default: false. */
             readonly freedPaidElsewhere?: boolean;
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
@@ -1511,7 +1511,7 @@ export interface components {
         readonly SaleWarning: {
             /** @enum {string} */
             readonly kind: "hidden-item" | "bundle-too-large" | "no-units-per-buyer" | "separate-stocks" | "slow-pacing" | "bypassed-terms";
-            /** @description The name of the sale or item that the warning is about. Only `bypassed-terms` is about an item: it warns that buyers can get around the item's purchase limits or sale dates by buying it in a bundle. */
+            /** @description The name of the sale that the warning is about. A warning of the kind `bypassed-terms` names an item instead. Buyers can get around that item's purchase limits or sale dates by buying it in a bundle. */
             readonly name: string;
             readonly title: string;
             readonly meaning: string;
@@ -1535,9 +1535,9 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. If you have already shipped that unit with another order, Bazaar takes the other order's reserved unit instead (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. Two orders can swap units: if you have sent Ada the mug that was reserved for Ben, his parcel takes the mug that was reserved for her (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
-            /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. You may leave out a whole line of the order, which is then shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components. */
+            /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. Lines of the parcel that this list does not mention are shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components. */
             readonly parts?: readonly {
                 /** @description The line's index in the order, from 0. */
                 readonly line: number;
@@ -1702,7 +1702,7 @@ export interface components {
         readonly ItemDefaults: {
             readonly requiresShipping: boolean;
             readonly coversBundles?: boolean;
-            /** @description The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. Without this setting, `unitsPerBuyer` has no default, even for items with limits. */
+            /** @description The default for a new sale's `unitsPerBuyer`, which is how many units an admitted buyer may take. If any of the sale's items have purchase limits, the highest limit is used in place of this number. If `saleUnitsPerBuyer` is not set, a new sale has a `unitsPerBuyer` only if you give it one. */
             readonly saleUnitsPerBuyer?: number;
         };
         /**
@@ -1713,7 +1713,7 @@ export interface components {
         readonly ItemDefaultsChange: {
             readonly requiresShipping?: boolean;
             readonly coversBundles?: boolean;
-            /** @description The `unitsPerBuyer` of a new sale whose items have no purchase limits (`maxPerOrder` or `maxPerCustomer`). `null` removes this default. */
+            /** @description How many units an admitted buyer may take by default in a new sale. This number is used if the sale's items have neither `maxPerOrder` nor `maxPerCustomer`. `null` removes this default. */
             readonly saleUnitsPerBuyer?: number | null;
         };
         readonly LocationStock: {
@@ -1737,7 +1737,7 @@ export interface components {
             readonly sku?: string;
             /** @description The locations that supply the line's units. If the field is absent, all units come from the location `default`. The list is empty for a bundle without a stock of its own. */
             readonly from?: readonly components["schemas"]["LineSource"][];
-            /** @description For a bundle: the units of other items that each of its units contained. */
+            /** @description If the line's item is a bundle, this field lists the components that the buyer gets. */
             readonly uses?: readonly {
                 readonly id: number;
                 readonly name: string;
@@ -1901,7 +1901,7 @@ export interface components {
         readonly FailingChange: {
             /** @description The change's id. */
             readonly change: string;
-            /** @description The receiver's last status, such as `status 500`, or why it gave none. */
+            /** @description The HTTP status with which your server last answered this change, such as `status 500`, or the reason why no answer came. */
             readonly error: string;
             /**
              * Format: date-time
@@ -1912,13 +1912,13 @@ export interface components {
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
-            /** @description The possible answers, if Bazaar needs you to say how to read the file. Pick one, and send the file again with its `answer` as a query parameter. */
+            /** @description The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`. */
             readonly choices?: readonly {
                 /** @description To pick this choice, import the file again with this value in the query parameter `answer`. */
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
-                /** @description The total of the file's quantities if you pick this choice. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column. */
+                /** @description The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column. */
                 readonly units?: number;
             }[];
         };
