@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { describe, type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { bazaar, bazaarScriptPath, hasExited } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -75,22 +75,74 @@ function makeUnreadable(archive: string): () => void {
   };
 }
 
-test("an empty host with a new name continues the market whose only host was destroyed", {
-  skip: skipWithoutEtcd,
-}, async (t) => {
-  const { hosts } = await setUp(t);
-  await hosts.start(["a"]);
-  const shop = await Shop.open(t, hosts, 1);
-  await hosts.untilTrimmed();
-  await hosts.destroy();
-  const { data } = await hosts.start(["b"]);
-  await shop.untilMoreOrders(5);
-  await shop.verify();
-  assert.match(hosts.output, /rebuilding the database/);
-  assert.deepEqual(
-    readdirSync(join(data, "order-11")).filter((name) => /set-aside|tmp/.test(name)),
-    [],
-  );
+// These tests share nothing, and spend much of their time waiting for the hosts' timeouts, so they run side by side.
+describe("destroyed hosts", { concurrency: 2 }, () => {
+  test("an empty host with a new name continues the market whose only host was destroyed", {
+    skip: skipWithoutEtcd,
+  }, async (t) => {
+    const { hosts } = await setUp(t);
+    await hosts.start(["a"]);
+    const shop = await Shop.open(t, hosts, 1);
+    await hosts.untilTrimmed();
+    await hosts.destroy();
+    const { data } = await hosts.start(["b"]);
+    await shop.untilMoreOrders(5);
+    await shop.verify();
+    assert.match(hosts.output, /rebuilding the database/);
+    assert.deepEqual(
+      readdirSync(join(data, "order-11")).filter((name) => /set-aside|tmp/.test(name)),
+      [],
+    );
+  });
+
+  for (const [engine, startEngine, skip, define] of [
+    ["etcd", startEtcd, skipWithoutEtcd, test],
+    ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
+  ] as const) {
+    const name = `on ${engine}, \`restore --replaces\` needs a stopped market whose requests are archived, and stops paused and forgotten hosts`;
+    if (skip) test(name, { skip });
+    else
+      define(name, async (t) => {
+        const { hosts, url, urlNamed, archive } = await setUp(t, startEngine);
+        const restore = (replaced: string) => {
+          const target = ["--data", join(temporaryDirectory(t), "data"), "--log", urlNamed("second")];
+          return bazaar("restore", archive, ...target, "--replaces", replaced);
+        };
+        const first = await hosts.start(["a"]);
+        dataOf(await hosts.ask("/orders", order));
+        await untilArchived(first);
+        assert.match((await restore(url)).stderr, /is still running. Nothing was restored/);
+
+        const endOutage = makeUnreadable(archive);
+        for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
+        dataOf(await hosts.ask("/customers/forget", { body: { customer: "ann" } }));
+        await hosts.destroy(first.data);
+        endOutage();
+        assert.match((await restore(url)).stderr, /has 3 requests .* Nothing was restored/);
+        assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
+
+        await hosts.start(["a"], ["--auto-restore"], first.data);
+        dataOf(await hosts.ask("/stocks/FishCo"));
+        await untilArchived(first);
+        hosts.signal("SIGSTOP");
+        const restored = await restore(url);
+        assert.equal(restored.code, 0, restored.stderr);
+        assert.match(restored.stdout, /10 items, 3 orders/);
+        assert.match((await restore(url)).stderr, /An earlier restore has replaced/);
+
+        hosts.signal("SIGCONT");
+        assert.ok((await call(`${first.url}/orders`, { ...order, token: operatorToken })).status >= 500);
+        await untilPrinted(first, "doctor", /belongs to a replaced market/);
+        await hosts.destroy(first.data);
+
+        makeUnreadable(archive);
+        for (const disk of [first.data, undefined]) {
+          const refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
+          assert.match(refusal, /A restore has replaced the market at this address/);
+          await hosts.destroy();
+        }
+      });
+  }
 });
 
 variant("without --auto-restore, the commands that `doctor` prints bring the market back", async (t) => {
@@ -203,55 +255,6 @@ variant(
     assert.equal(dataOf(await hosts.ask("/orders", order)).number, 1);
   },
 );
-
-for (const [engine, startEngine, skip, define] of [
-  ["etcd", startEtcd, skipWithoutEtcd, test],
-  ["PostgreSQL", startPostgres, skipWithoutPostgres, fullTest],
-] as const) {
-  const name = `on ${engine}, \`restore --replaces\` needs a stopped market whose requests are archived, and stops paused and forgotten hosts`;
-  if (skip) test(name, { skip });
-  else
-    define(name, async (t) => {
-      const { hosts, url, urlNamed, archive } = await setUp(t, startEngine);
-      const restore = (replaced: string) => {
-        const target = ["--data", join(temporaryDirectory(t), "data"), "--log", urlNamed("second")];
-        return bazaar("restore", archive, ...target, "--replaces", replaced);
-      };
-      const first = await hosts.start(["a"]);
-      dataOf(await hosts.ask("/orders", order));
-      await untilArchived(first);
-      assert.match((await restore(url)).stderr, /is still running. Nothing was restored/);
-
-      const endOutage = makeUnreadable(archive);
-      for (const _ of [1, 2]) dataOf(await hosts.ask("/orders", order));
-      dataOf(await hosts.ask("/customers/forget", { body: { customer: "ann" } }));
-      await hosts.destroy(first.data);
-      endOutage();
-      assert.match((await restore(url)).stderr, /has 3 requests .* Nothing was restored/);
-      assert.match((await restore(urlNamed("typo"))).stderr, /has no market that is related/);
-
-      await hosts.start(["a"], ["--auto-restore"], first.data);
-      dataOf(await hosts.ask("/stocks/FishCo"));
-      await untilArchived(first);
-      hosts.signal("SIGSTOP");
-      const restored = await restore(url);
-      assert.equal(restored.code, 0, restored.stderr);
-      assert.match(restored.stdout, /10 items, 3 orders/);
-      assert.match((await restore(url)).stderr, /An earlier restore has replaced/);
-
-      hosts.signal("SIGCONT");
-      assert.ok((await call(`${first.url}/orders`, { ...order, token: operatorToken })).status >= 500);
-      await untilPrinted(first, "doctor", /belongs to a replaced market/);
-      await hosts.destroy(first.data);
-
-      makeUnreadable(archive);
-      for (const disk of [first.data, undefined]) {
-        const refusal = await refusalOf(await hosts.start(["a"], ["--auto-restore"], disk));
-        assert.match(refusal, /A restore has replaced the market at this address/);
-        await hosts.destroy();
-      }
-    });
-}
 
 variant(
   "going back to before an earlier restore counts the later market's orders, archived or not",
