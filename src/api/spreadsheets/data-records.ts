@@ -8,7 +8,7 @@ import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
  * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
  * be empty or huge.
  */
-const charactersBetweenYields = 32 * 1024;
+const charactersBetweenYields = 8 * 1024;
 
 /** A marker between records or rows, at which the consumer should yield to the event loop. */
 export const yieldPoint = Symbol("end of turn");

@@ -15,12 +15,12 @@ import { importLimits } from "./limits.ts";
 import type { FindItems } from "./source-lookup.ts";
 import { buildSpellingIndex } from "./spelling-index.ts";
 
-test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", () => {
+test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", async () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [
     `${letter.repeat(5)} kettle`,
     `Steel ${letter.repeat(5)}`,
   ]);
-  const find = buildSpellingIndex([
+  const find = await buildSpellingIndex([
     ...others,
     "Steel kettle",
     "Café mug",
@@ -163,4 +163,20 @@ test("with `similar=ask`, an import refuses a likely typo of an existing item's 
   assert.match(await importErrorMessage(world, file), /may be "Kettel - S"/);
   for (const query of ["?similar=same", ""])
     assert.equal((await importSuccessfully(world, file, query)).added, 0);
+});
+
+test("the spelling index reads at most 250 titles in one turn of the event loop", async () => {
+  let [inThisTurn, most] = [0, 0];
+  function* titles() {
+    for (let i = 0; i < 2_000; i++) {
+      if (inThisTurn === 0)
+        setImmediate(() => {
+          inThisTurn = 0;
+        });
+      most = Math.max(most, ++inThisTurn);
+      yield `Kettle ${i}`;
+    }
+  }
+  const find = await buildSpellingIndex(titles());
+  assert.deepEqual([most, find("Ketle 1999")], [250, "Kettle 1999"]);
 });

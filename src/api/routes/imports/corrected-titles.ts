@@ -21,7 +21,7 @@ import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { importLimits } from "./limits.ts";
 import { quoteCellText } from "./quote-cell-text.ts";
 import type { FindItems, FindSources } from "./source-lookup.ts";
-import { buildSpellingIndex, haveDifferentCodes } from "./spelling-index.ts";
+import { buildSpellingIndex, type FindSimilarTitle, haveDifferentCodes } from "./spelling-index.ts";
 import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
@@ -116,7 +116,7 @@ export class TitleCorrectionDetector {
   /** Whether any of the compared rows or existing items has no sku. */
   #lacksSku = false;
   #hasSkippedRows = false;
-  #findSimilarTitle: ReturnType<typeof buildSpellingIndex> | undefined;
+  #findSimilarTitle: FindSimilarTitle | undefined;
   /** The corrections that `check` has accepted. Empty until it has run. */
   readonly corrections: TitleCorrections = { titles: new Map(), items: new Map() };
 
@@ -268,7 +268,7 @@ export class TitleCorrectionDetector {
         const description = nameKey(item.title ?? "");
         if (descriptions.has(description)) this.#newRowsByDescription.delete(description);
         if (this.#newRowsByDescription.has(description)) descriptions.add(description);
-        if (this.#findRowsSimilarTo(item).length > 0) candidates.push(item);
+        if ((await this.#findRowsSimilarTo(item)).length > 0) candidates.push(item);
       }
     }
     // Compare the candidates with the new rows again, now that all items have been read. The likelihood of a match also
@@ -276,13 +276,13 @@ export class TitleCorrectionDetector {
     const likenesses: SimilarPair[] = [];
     for (const [i, item] of candidates.entries()) {
       if (i % rowsPerComparison === 0) await setImmediate();
-      likenesses.push(...this.#findRowsSimilarTo(item));
+      likenesses.push(...(await this.#findRowsSimilarTo(item)));
     }
     return { likenesses, isComplete: compared === 0 || !(hasSkippedItems || this.#hasSkippedRows) };
   }
 
-  #findRowsSimilarTo(item: ItemRow): readonly SimilarPair[] {
-    this.#findSimilarTitle ??= buildSpellingIndex(this.#newRowsByTitle.keys());
+  async #findRowsSimilarTo(item: ItemRow): Promise<readonly SimilarPair[]> {
+    this.#findSimilarTitle ??= await buildSpellingIndex(this.#newRowsByTitle.keys());
     const found = [...this.#matchByOptions(item), ...this.#matchByDescription(item)];
     for (const title of [item.name, productNameOf(item)]) {
       const similar = title && this.#findSimilarTitle(title);

@@ -2,8 +2,10 @@
  * Finds titles that differ from a given one only in spelling. It uses the sorted neighbourhood method: titles are sorted by
  * their beginnings and by their endings, and only the nearest ones in each order are compared.
  */
+import { setImmediate } from "node:timers/promises";
 import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { isSameName } from "./item-likeness.ts";
+import { importLimits } from "./limits.ts";
 
 /**
  * To find similar titles, all titles are sorted in two ways. In each sorted list, a title is compared with this many
@@ -83,12 +85,16 @@ export const haveDifferentCodes = (a: string, b: string): boolean =>
   splitIntoWords(a).length === splitIntoWords(b).length &&
   findDistinguishingCodes(a) !== findDistinguishingCodes(b);
 
-/**
- * Indexes distinct titles. Returns a function that finds a differently spelt version of a title, never the title
- * itself.
- */
-export function buildSpellingIndex(titles: Iterable<string>): (title: string) => string | undefined {
-  const spellings = Array.from(titles, analyzeSpelling);
+/** Finds a differently spelt version of a title, never the title itself. */
+export type FindSimilarTitle = (title: string) => string | undefined;
+
+/** Indexes distinct titles, and yields to the event loop meanwhile. */
+export async function buildSpellingIndex(titles: Iterable<string>): Promise<FindSimilarTitle> {
+  const spellings: Spelling[] = [];
+  for (const title of titles) {
+    spellings.push(analyzeSpelling(title));
+    if (spellings.length % importLimits.rowsPerComparison === 0) await setImmediate();
+  }
   const orders = (["forward", "backward"] as const).map(
     (key) => [key, spellings.toSorted((a, b) => (a[key] < b[key] ? -1 : 1))] as const,
   );

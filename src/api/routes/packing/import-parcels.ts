@@ -59,8 +59,8 @@ type ParcelCommand = Shipment | Omit<Extract<Command, { kind: "change-tracking" 
 /** What an import knows about an order besides its state. */
 interface OrderInTable {
   /** The tracking texts of its rows: of those that ship, and of all, including voided labels. */
-  readonly texts: readonly string[];
-  readonly allTexts: readonly string[];
+  readonly texts: ReadonlySet<string>;
+  readonly allTexts: ReadonlySet<string>;
   /** The order as its earlier rows have left it, with the units where they are booked. */
   readonly booked: PackingOrder;
   /** What its earlier rows have left of the pick list. Absent if the market's rules cannot name a parcel's parts. */
@@ -276,8 +276,8 @@ async function shipOrder(
   const outcomes: ("shipped" | "tracked" | "unchanged" | { line: number; order: number; problem: string })[] =
     [];
   const parcels = Map.groupBy(rows, ({ tracking }) => tracking);
-  const texts = [...parcels.keys()];
-  const allTexts = file.labels.get(order)?.map(({ tracking }) => tracking) ?? [];
+  const texts = new Set(parcels.keys());
+  const allTexts = new Set(file.labels.get(order)?.map(({ tracking }) => tracking));
   let listed = pickList && (pickList.get(order) ?? []);
   let booked = state && packingOrder(state);
   const misnumbered = state && (await findMisnumberedRow(reads, state.order, rows));

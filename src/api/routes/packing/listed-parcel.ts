@@ -104,13 +104,13 @@ export function isRecorded(state: OrderState, rows: Rows): boolean | "changed" {
 }
 
 /** Returns the order's parcels whose tracking text is none of `texts`. */
-function otherParcels(state: OrderState, texts: readonly string[]): readonly Parcel[] {
-  const known = new Set(parcelsWithTracking(state, new Set(texts)));
+function otherParcels(state: OrderState, texts: ReadonlySet<string>): readonly Parcel[] {
+  const known = new Set(parcelsWithTracking(state, texts));
   return activeFulfillments(state).filter((parcel) => !known.has(parcel));
 }
 
 /** Whether a parcel with none of `texts` has left `from`, or else has the rows' units and another text, such as a typo. */
-export function hasOtherParcel(state: OrderState, texts: readonly string[], rows: Rows, from?: string) {
+export function hasOtherParcel(state: OrderState, texts: ReadonlySet<string>, rows: Rows, from?: string) {
   const tracked = currentTracking(state);
   return otherParcels(state, texts)
     .filter(({ id }) => from !== undefined || tracked.has(id))
@@ -125,7 +125,7 @@ export function hasOtherParcel(state: OrderState, texts: readonly string[], rows
 export function mayBeReprint(
   state: OrderState,
   rows: Rows,
-  texts: readonly string[],
+  texts: ReadonlySet<string>,
   parts: PickedParts,
   exceedsList: boolean,
 ): boolean {
@@ -144,7 +144,7 @@ export function mayBeReprint(
  * Whether a parcel with the text `tracking` was undone, and the order has since got one whose text is none of `texts`.
  * The table is then older than that correction. A parcel that stood beside it and is recorded again replaces nothing.
  */
-export function wasReplaced(state: OrderState, tracking: string, texts: readonly string[]): boolean {
+export function wasReplaced(state: OrderState, tracking: string, texts: ReadonlySet<string>): boolean {
   const parcels = eventsOfKind(state, "order-fulfilled");
   const textOf = ({ id }: { readonly id: number }) => parcels[id - 1]?.texts?.tracking;
   const undos = eventsOfKind(state, "fulfillment-cancelled");
@@ -154,6 +154,6 @@ export function wasReplaced(state: OrderState, tracking: string, texts: readonly
   const beside = undos.filter(
     ({ id, position }) => id <= earlier.length && position > (earlier[undone.id - 1]?.position ?? 0),
   );
-  const others = otherParcels(state, [...texts, ...beside.flatMap((undo) => textOf(undo) ?? [])]);
+  const others = otherParcels(state, new Set([...texts, ...beside.flatMap((undo) => textOf(undo) ?? [])]));
   return others.some(({ id }) => id > earlier.length);
 }

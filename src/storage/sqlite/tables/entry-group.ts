@@ -101,6 +101,12 @@ interface EncodedRow {
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
 /**
+ * A command with many changes writes as many holds or items, which cost more than an order's rows. An import fills the
+ * write buffer, and all orders then wait until a whole group is written. `itemWeight` keeps that to about 1,200 items.
+ */
+const bulkCommand = { changesMin: 10, holdWeight: 8, itemWeight: 32 } as const;
+
+/**
  * A session's reply is not encoded until the group is sealed, because most are forgotten before then. So the weight of
  * a hold's reply is the number of the hold's parts.
  */
@@ -172,10 +178,10 @@ export class EntryGroup {
       this.weight++;
     }
     for (const row of rows.journal) {
-      this.#journal.push(row.entries.some(isAboutHold) ? this.#encode(schema.journalRow, row) : row);
-      // A command with many changes, such as a part of an import, writes as many items. They cost several times as much
-      // as an order's rows, and once the buffer is full, all orders wait until a whole group is written.
-      this.weight += 1 + row.entries.length * (row.entries.length < 10 ? 1 : 8);
+      const hasHolds = row.entries.some(isAboutHold);
+      this.#journal.push(hasHolds ? this.#encode(schema.journalRow, row) : row);
+      const bulkWeight = hasHolds ? bulkCommand.holdWeight : bulkCommand.itemWeight;
+      this.weight += 1 + row.entries.length * (row.entries.length < bulkCommand.changesMin ? 1 : bulkWeight);
     }
     for (const row of returnsIn(rows.journal)) {
       for (const { moved } of row.lines) this.weight += moved?.length ?? 0;
