@@ -76,12 +76,13 @@ export const testGroups: readonly TestGroup[] = [
   defineTestGroup("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
   // Only `npm run prove` runs these tests, because cheaper tests cover the same behaviour:
   // - forget-customer: readers.test.ts also erases a customer.
+  // - office-guides: office.test.ts and office-money.test.ts use the same dialogs, but do not read the pages.
   // - orders-first: unit tests show that orders take priority over list queries.
   // - record-label: office.test.ts visits the same screens.
   // - server-guides, tool-guides: other tests run the same subcommands, but do not take them from the pages.
   defineTestGroup(
     "variants",
-    /^test\/processes\/(forget-customer|orders-first|record-label|server-guides|tool-guides)\./,
+    /^test\/processes\/(forget-customer|office-guides|orders-first|record-label|server-guides|tool-guides)\./,
     600_000,
   ),
   defineTestGroup("unit", /^(src|published|lab|scripts|test\/frozen)\//, 300_000),

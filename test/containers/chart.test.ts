@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { cpSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { before, describe, type TestContext, test } from "node:test";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { eventually } from "../../lab/harness/wait.ts";
 import { describeMissingProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
+import { parseCommandLine } from "../../src/cli/arguments/parse.ts";
 import { present } from "../../src/lib/assert.ts";
 import {
   EtcdCluster,
@@ -18,6 +19,7 @@ import {
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { skipWithoutS3, startS3 } from "../archive/seaweed.ts";
+import { codeBlock, readGuide } from "../processes/guide-reader.test-support.ts";
 import { registerCleanup, temporaryDirectory } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import {
@@ -87,6 +89,46 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
         HelmRelease.render(helm, namespace, "shop", { ...requiredValues, ...values }),
         message,
       );
+  });
+
+  // Without a cluster, `helm template` takes the place of `helm install`, and the `kubectl` commands are only read.
+  test("the guide's values render the Secrets, pods and volumes that its commands name", (t) => {
+    const block = (text: string): string => codeBlock("reference/containers", text);
+    const guide = readGuide("reference/containers");
+    const named = (pattern: RegExp): string[] =>
+      [...new Set(present(guide.match(pattern), `${pattern}`))].sort();
+    const cwd = temporaryDirectory(t);
+    cpSync(chartDirectory, join(cwd, "chart"), { recursive: true });
+    writeFileSync(join(cwd, "shop.yaml"), block("secretName:"));
+    const install = (...flags: readonly string[]) => {
+      const words = [...named(/(?<=helm (install|upgrade) ).*? --wait/g), ...flags].join(" ").split(" ");
+      const text = execFileSync(helm, ["template", ...words], { cwd, encoding: "utf8" });
+      return parseAllDocuments(text)
+        .map((document) => document.toJS())
+        .find(({ kind }) => kind === "StatefulSet");
+    };
+    const { metadata, spec } = install();
+    const {
+      containers: [container],
+      volumes,
+    }: HelmRelease["pod"] = spec.template.spec;
+    assert.deepEqual(
+      named(/(?<=create secret \w+ )\S+/g),
+      volumes.flatMap(({ secret }) => secret?.secretName ?? []).sort(),
+    );
+    assert.deepEqual(
+      named(/(?<=--from-file secrets\/)\S+/g),
+      container.env.flatMap(({ name, value = "" }) => (name.endsWith("_FILE") ? basename(value) : [])).sort(),
+    );
+    assert.deepEqual(named(/(?<=kubectl (exec|debug|delete pod|scale statefulset) )\w+/g), [metadata.name]);
+    assert.deepEqual(named(/(?<=delete pvc )\S+(?=-\d)/g), [
+      `${spec.volumeClaimTemplates[0].metadata.name}-${metadata.name}`,
+    ]);
+    assert.partialDeepStrictEqual(container, { name: named(/(?<=--container )\S+/g).join() });
+    for (const command of named(/(?<=kubectl exec \S+ -- bazaar ).*/g))
+      assert.doesNotThrow(() => parseCommandLine(command.split(" ")), command);
+    const restoring = install(...named(/--set create=[^`]+/g)).spec.template.spec;
+    assert(JSON.stringify(restoring.initContainers).includes(parse(block("secretName:")).archive.url));
   });
 
   const render = (t: TestContext, values: object): Promise<HelmRelease> =>

@@ -15,6 +15,7 @@ import {
   launchChromium,
   skipWithoutChromium as skip,
 } from "./browser.test-support.ts";
+import { readGuide } from "./guide-reader.test-support.ts";
 import { leaseTimeoutMs, runSuccessfully, shareMarket, startMarket } from "./market.test-support.ts";
 
 const htmlItemName = "<img src=x onerror=alert(1)>";
@@ -55,8 +56,12 @@ async function openPage(): Promise<void> {
 
 after(() => browser?.close());
 
-const openScreen = (screen: string): Promise<void> =>
-  page().getByRole("navigation").getByRole("link", { name: screen, exact: true }).click();
+const openedScreens = new Set<string>();
+
+function openScreen(screen: string): Promise<void> {
+  openedScreens.add(screen);
+  return page().getByRole("navigation").getByRole("link", { name: screen, exact: true }).click();
+}
 
 test("the console shows the leader and a healthy market", { skip }, async () => {
   await openPage();
@@ -266,6 +271,11 @@ test("the Replay screen's time slider shows how many orders existed at an earlie
     .waitFor();
   const first = await ordersThen();
   assert.ok(first === 0 && last > 2, `${first} orders, then ${last}`);
+});
+
+test("the tests above have used every screen that the example of docs/console.md opens", { skip }, () => {
+  const screens = readGuide("console").match(/(?<=open (the screen )?\*\*)[^*]+/gi);
+  for (const screen of present(screens, "screens")) assert(openedScreens.has(screen), screen);
 });
 
 test("axe finds no accessibility violation on any screen, and no external resource is loaded", {

@@ -17,10 +17,13 @@ import { root, Terminal } from "./terminal.test-support.ts";
 
 const commandTimeoutMs = 400_000;
 
+/** Returns the text of docs/`page`.md. */
+export const readGuide = (page: string): string => readFileSync(join(root, `docs/${page}.md`), "utf8");
+
 /** Returns the first code block, fenced or indented, that contains `text` in the page docs/`page`.md. */
 export function codeBlock(page: string, text: string): string {
   const blocks: string[] = [];
-  void walkTokens(lexer(readFileSync(join(root, `docs/${page}.md`), "utf8")), (token) => {
+  void walkTokens(lexer(readGuide(page)), (token) => {
     if (token.type === "code") blocks.push(token.text);
   });
   return present(

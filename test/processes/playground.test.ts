@@ -19,6 +19,7 @@ import {
   launchChromium,
   skipWithoutChromium,
 } from "./browser.test-support.ts";
+import { readGuide } from "./guide-reader.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import { expectedPicture, readStage, type Stage } from "./playground-stage.test-support.ts";
 
@@ -45,7 +46,9 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
   const wrong: string[] = [];
   collectPageErrors(page, address, wrong);
   const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const pressed = new Set<string>();
   const press = async (name: string): Promise<Stage> => {
+    pressed.add(name);
     await button(name).last().press("Enter");
     return await readStage(page);
   };
@@ -262,6 +265,13 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
     }
     await press("Start a new run");
     assert.equal(await button("Start a new run").count(), 0);
+  });
+
+  await t.test("docs/playground.md has the stories' real titles, and names buttons that were pressed", () => {
+    const guide = readGuide("playground");
+    for (const name of storyNames) assert(guide.includes(`${storyTitles[name]} | \`#story=${name}\``), name);
+    const labels = /^## Free play.*?^## /ms.exec(guide)?.[0].match(/(?<=\*\*|")\w[^*"]*/g);
+    for (const label of present(labels, "buttons")) assert(pressed.has(label), label);
   });
 
   if (isFullDepth)

@@ -46,25 +46,34 @@ export function linkPackages(folder: string): void {
   }
 }
 
-/** Starts the shop from the test market's entry point `main`, and writes its keys to the shell script `.variables`. */
-async function openShop(
+/**
+ * Starts the shop from the test market's entry point `main`, imports the CSV text `items` unless it is empty, and writes
+ * the shop's keys to the shell script `.variables`. The result's `token` is the admin key.
+ */
+export async function openShop(
   terminal: Terminal,
-  main: string,
-): Promise<RunningCommand & { readonly url: string }> {
+  {
+    main = join(root, "src/test-market/main.ts"),
+    items = itemsCsv,
+  }: { main?: string; items?: string | undefined },
+): Promise<RunningCommand & { readonly url: string; readonly token: string }> {
   writeShop(terminal.directory, { name: "My shop", currency: "EUR", ships: true });
   const shop = await terminal.startMarket(
     `TEST_MARKET_DIRECTORY="$PWD/data" exec node '${main}' up --config bazaar.json --office --standalone --port 0`,
   );
   const token = await eventually("the admin key", () => secretPattern.exec(shop.said.stdout)?.[0]);
-  const client = new BazaarClient({ url: shop.url, token });
-  assert.equal((await client.importItems(itemsCsv).finally(() => client.close())).kind, "imported");
+  if (items !== "") {
+    const client = new BazaarClient({ url: shop.url, token });
+    assert.equal((await client.importItems(items).finally(() => client.close())).kind, "imported");
+  }
   const body = { name: "web", scopes: ["checkout"] };
   const { secret } = dataOf(await call(`${shop.url}/keys`, { token, method: "POST", body }));
   writeFileSync(join(terminal.directory, ".variables"), `export KEY=${token} CHECKOUT_KEY=${secret}\n`);
-  return shop;
+  return { ...shop, token };
 }
 
-async function advanceClock({ child, said }: RunningCommand, seconds: string): Promise<void> {
+/** Moves the clock of a shop from `openShop` forward. */
+export async function advanceClock({ child, said }: RunningCommand, seconds: string): Promise<void> {
   const start = said.stdout.length;
   child.stdin?.write(`${seconds}\n`);
   await eventually("the clock to advance", () => said.stdout.includes('"advanced"', start), 120_000);
@@ -90,7 +99,7 @@ export async function runGuide(markdown: string, installedModules?: string): Pro
       installedModules === undefined
         ? [root, "src/test-market/main.ts"]
         : [join(installedModules, "bazaar"), "dist/src/test-market/main.js"];
-    const shop = await openShop(terminal, join(program, main));
+    const shop = await openShop(terminal, { main: join(program, main) });
     const withShopUrl = (text: string): string => text.replaceAll("http://127.0.0.1:8000", shop.url);
     // Each command gets its own shell, so a file carries the variables from one to the next.
     const prelude = `exec 2>&1 </dev/null; set -a; . ./.variables; unset NODE_TEST_CONTEXT

@@ -150,7 +150,7 @@ test("docs/traces.md sends the spans of an order to a collector", async (t) => {
   );
 });
 
-test("docs/several-machines.md starts three hosts that sell from one stock", {
+test("docs/several-machines.md starts three hosts that sell from one stock, and docs/maintenance.md drains one", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const s3 = await MockS3.start();
@@ -181,6 +181,12 @@ test("docs/several-machines.md starts three hosts that sell from one stock", {
   const token = await last.addKey(codeBlock("several-machines", "key add"));
   for (const [i, { port }] of hosts.entries())
     assert.equal((await request(port, token, "/orders", oneMug)).number, i);
+
+  // Either of the other hosts may lead afterwards. The page leaves out what `down` prints.
+  await last.follow(
+    `${codeBlock("maintenance", "bazaar drain").replace(/order-11 on the host b/, "order-… on the host …")}\nthis host has stopped…`,
+  );
+  assert.equal((await request(present(hosts[0], "a host").port, token, "/orders", oneMug)).number, 3);
 });
 
 test("docs/rehearsal.md rehearses a sale, and gets the verdict that it shows", async (t) => {

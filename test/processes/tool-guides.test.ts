@@ -1,28 +1,29 @@
 /** Follows the guides to installing, upgrading and recovering Bazaar, and to its tools. Each command is taken from its page. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
+import { bazaarScenario } from "../../lab/demo/bazaar-scenario.ts";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { latestRules } from "../../src/app/schema.ts";
+import { parseCommandLine } from "../../src/cli/arguments/parse.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import { dialectNames } from "../../src/protocol/dialects.ts";
 import {
   PostgresCluster,
   skipWithoutPostgres,
 } from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import { needsRelease, releaseCommits } from "../payouts/old-release.ts";
-import { codeBlock, GuideReader } from "./guide-reader.test-support.ts";
+import { codeBlock, GuideReader, readGuide } from "./guide-reader.test-support.ts";
 import { showsOutput } from "./guide-steps.test-support.ts";
 import { registerCleanup } from "./market.test-support.ts";
 import { root } from "./terminal.test-support.ts";
 
 /** Returns the first command in the sentences of docs/`page`.md that begins with `bazaar` and these words. */
 function inlineCommand(page: string, words: string): string {
-  const text = readFileSync(join(root, `docs/${page}.md`), "utf8");
+  const text = readGuide(page);
   return present(new RegExp(`\`(bazaar ${words}[^\`]*)\``).exec(text)?.[1], `bazaar ${words} in ${page}.md`);
 }
 
@@ -166,7 +167,7 @@ test("docs/playground.md builds a playground with the stories that it lists, and
   const stories = (text: string) => present(text.match(/#story=[\w-]+/g)?.sort(), "stories");
   assert.deepEqual(
     stories(await reader.type(codeBlock("playground", "npm run playground"))),
-    stories(readFileSync(join(root, "docs/playground.md"), "utf8")),
+    stories(readGuide("playground")),
   );
   await reader.type(codeBlock("playground", "--mutant").replace("/tmp/", ""));
   await reader.type("grep -q 'with the deliberate bug' broken.html");
@@ -213,4 +214,83 @@ test("docs/course/published-protocol.md loses a confirmed order, and shows a sta
   const [before, placed, after] = await replies("--one-way");
   assert.match(`${before}\n${placed}`, /BoarCo.*\n.*transaction_number/);
   assert.equal(after, before);
+});
+
+const publishedSystems = readGuide("published-systems");
+const commandsIn = (text: string): string[] => text.match(/(?<=`)bazaar [^`]+/g) ?? [];
+
+test("the commands that docs/published-systems.md marks with a star work beside `npm start`", async (t) => {
+  const reader = await GuideReader.open(t);
+  await startMarket(reader, "npm start");
+  const commands = commandsIn(publishedSystems.match(/\\\* `[^|]*/g)?.join() ?? "");
+  assert(commands.length > 15);
+  const otherModes = /--mode lookup`, or ([^|]*)/.exec(publishedSystems)?.[1]?.match(/\w+/g);
+  commands.push(...present(otherModes, "modes").map((mode) => `bazaar shop --mode ${mode}`));
+  for (const command of commands.filter((each) => each !== "bazaar down")) {
+    // A reader lets the market recover from one fault before causing the next.
+    if (/kill|pause|export order/.test(command))
+      await eventually(
+        "a leader with two followers",
+        async () => {
+          const states = (await reader.terminal.status()).processes
+            .filter(({ role }) => role === "order")
+            .map(({ state }) => state);
+          return `${states.sort()}` === "follower,follower,leader";
+        },
+        60_000,
+      );
+    await (command.includes("watch") ? reader.start(command, /./) : reader.type(command));
+  }
+  assert.match(reader.serverOutput(), /was killed/);
+  await reader.type(inlineCommand("published-systems", "down"));
+});
+
+test("the clients of docs/published-systems.md work with their dialects", async (t) => {
+  const block = (text: string) => codeBlock("published-systems", text);
+  const start = async (dialect: string): Promise<GuideReader> => {
+    const reader = await GuideReader.open(t);
+    reader.replacements.set("NAME", dialect).set(":30001", `:${reader.port}`);
+    const command = present(
+      /npm start -- --dialect NAME --data [^`]+/.exec(publishedSystems)?.[0],
+      "the start",
+    );
+    await startMarket(reader, `${command} --standalone`);
+    return reader;
+  };
+  assert.match(await (await start("asterix")).type(block("--dialect asterix")), /verified/);
+
+  const pygmy = await start("pygmy");
+  assert.match(await pygmy.type(inlineCommand("published-systems", "shop --restock")), /restock/);
+  assert.match(await pygmy.type(inlineCommand("published-systems", "shop --mode mixed")), /search/);
+
+  const flask = await start("flask");
+  assert.match(await flask.type(block("curl")), /"stock_name": ?"Stock1"/);
+  const shop = /(?<=`)shop --clients[^`]+/.exec(publishedSystems)?.[0].replace("N", "1");
+  let output = "";
+  for (const [flags] of publishedSystems.matchAll(/(?<=\| `)--mode [^`]+/g))
+    output += await flask.type(`bazaar ${shop} ${flags} --dialect flask --data data-flask`);
+  assert(showsOutput(`…${block("client 0").replace(/[\d.]+ ms|\n/g, "…")}…not found…`, output), output);
+});
+
+// demo.test.ts, evaluate*.test.ts and tiers-*.test.ts run the subcommands that the two tests above leave out.
+test("every command in docs/published-systems.md has valid flags, and the demo has the scenes that the page names", () => {
+  const text = publishedSystems
+    .replace(
+      /npm (?:run )?(start|demo|bazaar) --/g,
+      (_, script: string) => ({ start: "bazaar up", demo: "bazaar demo" })[script] ?? script,
+    )
+    .replace(/^ {4}(bazaar .*)/gm, "`$1`")
+    .replaceAll("NAME", "flask")
+    .replace(/URL\w*/g, "http://127.0.0.1:8000");
+  for (const command of commandsIn(text))
+    assert.doesNotThrow(() => parseCommandLine(command.split(" ").slice(1)), command);
+  const titles = dialectNames.flatMap((name) => bazaarScenario(name).scenes.map(({ title }) => `"${title}"`));
+  const named = text
+    .match(/`npm run demo`: [^|]*/g)
+    ?.join()
+    .match(/"[^"]+"/g);
+  assert.deepEqual(
+    present(named, "scenes").filter((title) => !titles.includes(title)),
+    [],
+  );
 });
