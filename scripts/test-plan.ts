@@ -47,6 +47,10 @@ const longUnitTests = [
   /^src\/recovery\/entrances\/restore\./,
   /^src\/(lib\/threads\/idle-collection\.|ui\/manual\/html-pages\.)/,
   /^lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)\./,
+  /^src\/storage\/(sqlite\/(erasure-cost|indexes\/(merge-runs|order-finder)|search\/search-index)|archive\/shipping\/shipper)\./,
+  /^src\/api\/(http\/pages\/next-link|routes\/(holds\/replayed-hold|orders\/refunds\/refund-laws\/refund-laws))\./,
+  /^src\/processes\/(console\/live-market|supervisor\/(hosts\/host-registry|requests\/replica-changes))\./,
+  /^(src\/market\/changes\/lines-json\.|src\/ui\/console\/connection\.|test\/frozen\/shop\/)/,
   /^published\//,
   /^lab\/(check|cli|console|evaluate|lessons|playground|rehearse|shopper|sim\/market|torture)\//,
   /^scripts\/(api-types|layers|pages|test-file)\./,
@@ -115,8 +119,11 @@ const filesPerProcess = 5;
 /** Its tests get their own process. Otherwise the process for `src/api` would run long after all others. */
 const ordersFolder = "src/api/routes/orders/";
 
+/** Loading the market's modules takes about as long as the unit tests of each of these folders, so they share a process. */
+const lightFolders = /^(lab|src\/(app|cli|client|features|market|protocol|recovery))\//;
+
 /**
- * Divides a group's test files among processes. The unit tests of one folder, such as `src/market`, share a process.
+ * Divides a group's test files among processes. The unit tests of one folder, such as `src/storage`, share a process.
  */
 export function assignFilesToProcesses(
   group: string,
@@ -126,6 +133,7 @@ export function assignFilesToProcesses(
   let shorter = 0;
   const keyOf = (file: string): string | number => {
     if (ownProcessPattern.test(readFileSync(resolve(root, file), "utf8"))) return file;
+    if (group === "unit" && lightFolders.test(file)) return "light";
     if (file.startsWith(ordersFolder)) return ordersFolder;
     if (isByFolder) return dirname(file).split("/", 2).join("/");
     return ["operators", "browsers", "processes"].includes(group) && !slowestFiles.includes(file)
@@ -202,6 +210,9 @@ export const slowestFiles: readonly string[] = [
   "test/processes/drop.test.ts",
   "test/processes/released.test.ts",
   "test/processes/package.test.ts",
+  "test/processes/outdated-data.test.ts",
+  "test/processes/separate-hosts.test.ts",
+  "test/processes/disposable-hosts.test.ts",
   "test/processes/hosts.test.ts",
   "test/processes/backup.test.ts",
   "test/processes/evaluate.test.ts",
