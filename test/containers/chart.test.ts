@@ -120,7 +120,10 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       named(/(?<=--from-file secrets\/)\S+/g),
       container.env.flatMap(({ name, value = "" }) => (name.endsWith("_FILE") ? basename(value) : [])).sort(),
     );
-    assert.deepEqual(named(/(?<=kubectl (exec|debug|delete pod|scale statefulset) )\w+/g), [metadata.name]);
+    assert.deepEqual(
+      named(/(?<=kubectl (exec|debug|delete pod|scale statefulset) )\S+?(?=(-\d|-recover)?[\s`])/g),
+      [metadata.name],
+    );
     assert.deepEqual(named(/(?<=delete pvc )\S+(?=-\d)/g), [
       `${spec.volumeClaimTemplates[0].metadata.name}-${metadata.name}`,
     ]);

@@ -230,16 +230,25 @@ test("the commands that docs/published-systems.md marks with a star work beside 
     // A reader lets the market recover from one fault before causing the next.
     if (/kill|pause|export order/.test(command))
       await eventually(
-        "a leader with two followers",
+        "order-3 to lead two followers",
         async () => {
           const states = (await reader.terminal.status()).processes
             .filter(({ role }) => role === "order")
             .map(({ state }) => state);
-          return `${states.sort()}` === "follower,follower,leader";
+          return `${states}` === "follower,follower,leader";
         },
         60_000,
       );
     await (command.includes("watch") ? reader.start(command, /./) : reader.type(command));
+    if (/kill leader|pause order-3/.test(command))
+      await eventually(
+        "another leader",
+        async () => {
+          const { leader } = await reader.terminal.status();
+          return leader !== null && leader !== "order-3";
+        },
+        60_000,
+      );
   }
   assert.match(reader.serverOutput(), /was killed/);
   await reader.type(inlineCommand("published-systems", "down"));
@@ -260,7 +269,10 @@ test("the clients of docs/published-systems.md work with their dialects", async 
   assert.match(await (await start("asterix")).type(block("--dialect asterix")), /verified/);
 
   const pygmy = await start("pygmy");
-  assert.match(await pygmy.type(inlineCommand("published-systems", "shop --restock")), /restock/);
+  assert.match(
+    await pygmy.type(inlineCommand("published-systems", "shop --restock")),
+    /\b[1-9]\d* restocks? of/,
+  );
   assert.match(await pygmy.type(inlineCommand("published-systems", "shop --mode mixed")), /search/);
 
   const flask = await start("flask");

@@ -5,6 +5,7 @@ import { itemId, logIndex, term } from "../../lib/units.ts";
 import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
+import { isAboutHold } from "./tables/binary-columns.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const entryCount = 50;
@@ -41,15 +42,22 @@ test("an item that changes several times counts only once towards the limit on i
   );
 });
 
-test("the parts of an import fill a transaction with a few thousand items", () => {
-  const buffer = new WriteBuffer();
-  const rows = sampleRows();
-  let journal: RowChanges["journal"] = [];
-  while (journal.length === 0) ({ journal } = rows.next().value);
-  const parts = journal
-    .slice(0, 1)
-    .map((row) => ({ ...row, entries: Array(itemsPerEntry).fill(row.entries[0]) }));
-  for (let index = 1; index <= 10; index++)
-    buffer.add(logIndex(index), term(1), { ...entryWithItems(index * itemsPerEntry), journal: parts });
-  assert.equal(changedItems(buffer.sealOldest()).length, 5_000);
-});
+for (const [what, hasHolds, expected] of [
+  ["the parts of an import", false, 2_000],
+  ["commands that change many holds", true, 5_000],
+] as const)
+  test(`${what} fill a transaction with a few thousand items`, () => {
+    const buffer = new WriteBuffer();
+    const rows = sampleRows();
+    let journal: RowChanges["journal"] = [];
+    while (journal.length === 0)
+      journal = rows
+        .next()
+        .value.journal.filter(({ entries: [first] }) => first && isAboutHold(first) === hasHolds);
+    const parts = journal
+      .slice(0, 1)
+      .map((row) => ({ ...row, entries: Array(itemsPerEntry).fill(row.entries[0]) }));
+    for (let index = 1; index <= 10; index++)
+      buffer.add(logIndex(index), term(1), { ...entryWithItems(index * itemsPerEntry), journal: parts });
+    assert.equal(changedItems(buffer.sealOldest()).length, expected);
+  });

@@ -101,10 +101,10 @@ interface EncodedRow {
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
 /**
- * A command with many changes writes as many holds or items, which cost more than an order's rows. An import fills the
- * write buffer, and all orders then wait until a whole group is written. `itemWeight` keeps that to about 1,200 items.
+ * A command with many changes writes as many holds, items or erasures, which cost more than orders. An import fills the
+ * write buffer, and all orders then wait until a whole group is written. `otherWeight` keeps that to about 1,200 items.
  */
-const bulkCommand = { changesMin: 10, holdWeight: 8, itemWeight: 32 } as const;
+const bulkCommand = { changesMin: 10, holdWeight: 8, otherWeight: 32 } as const;
 
 /**
  * A session's reply is not encoded until the group is sealed, because most are forgotten before then. So the weight of
@@ -180,7 +180,7 @@ export class EntryGroup {
     for (const row of rows.journal) {
       const hasHolds = row.entries.some(isAboutHold);
       this.#journal.push(hasHolds ? this.#encode(schema.journalRow, row) : row);
-      const bulkWeight = hasHolds ? bulkCommand.holdWeight : bulkCommand.itemWeight;
+      const bulkWeight = hasHolds ? bulkCommand.holdWeight : bulkCommand.otherWeight;
       this.weight += 1 + row.entries.length * (row.entries.length < bulkCommand.changesMin ? 1 : bulkWeight);
     }
     for (const row of returnsIn(rows.journal)) {
