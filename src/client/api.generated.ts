@@ -701,7 +701,7 @@ export interface components {
             readonly error?: string;
             /** Format: date-time */
             readonly failingSince?: string;
-            /** @description The changes that Bazaar failed to deliver at its last attempt, oldest first. */
+            /** @description The changes whose latest delivery attempt failed, oldest first. */
             readonly failing?: readonly components["schemas"]["FailingChange"][];
             /** @description The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is. */
             readonly pending?: number;
@@ -776,7 +776,7 @@ export interface components {
                 readonly name?: string;
                 readonly sku?: string;
             }[];
-            /** @description Locations in the file that may be existing ones under another name. Import the file again, and name each one in the parameter `newLocation` if it is a different place, or in `sameLocation` if it is not. */
+            /** @description Locations in the file that may be existing ones under another name. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others. */
             readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {

@@ -98,7 +98,7 @@ const importSummarySchema = namedSchema(
         array(reply({ line: integer }, { name: string, sku: string })),
       ),
       doubtfulLocations: describe(
-        "Locations in the file that may be existing ones under another name. Import the file again, and name each one in the parameter `newLocation` if it is a different place, or in `sameLocation` if it is not.",
+        "Locations in the file that may be existing ones under another name. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others.",
         array(string),
       ),
     },

@@ -86,10 +86,7 @@ const failingChange = namedSchema(
 export const failureFields = {
   error: string,
   failingSince: timestamp,
-  failing: describe(
-    "The changes that Bazaar failed to deliver at its last attempt, oldest first.",
-    array(failingChange),
-  ),
+  failing: describe("The changes whose latest delivery attempt failed, oldest first.", array(failingChange)),
   pending: describe(
     "The number of changes whose delivery is held up, for example because it failed or must wait for an earlier change. If this number reaches 1,000, the webhook sends no newer changes until some of these are delivered or skipped. The field is present whenever the list `failing` is.",
     integer,
