@@ -188,11 +188,17 @@ export const jobs: readonly Job[] = [
   {
     // A new replica copies the state from its peer, as one does that is repaired or heals itself.
     name: "rebuild",
-    prepare: ({ market }) => market.up({ ...marketOptions, standalone: false }),
+    // By default a young market still has its whole log, and the new replica would replay that instead of copying.
+    prepare: ({ market }) => market.up({ ...marketOptions, standalone: false, logKeep: 0 }),
     async run({ market, orders }) {
       await runSubcommand(market.data, "member", "add");
       await market.untilHealthy(jobTimeoutMs);
       assert.equal((await market.process("order-2")).orders, orders);
+      assert.match(
+        market.supervisorOutput,
+        /^order-2: installed the snapshot/m,
+        "The new replica copied no state. Choose --ages at which the log has more than one file, such as 20000.",
+      );
     },
   },
 ];
