@@ -47,4 +47,6 @@ test("only a part's latest run counts, and only if it passed with this command f
     await run();
     assert.equal(due(), `failed at commit ${broken}`);
   }
+  writeFileSync(join(root, "evidence/sale.json"), '{"version": "1.1.0", "pas');
+  assert.equal(due(), "has a result that is not valid JSON");
 });

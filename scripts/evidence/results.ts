@@ -28,7 +28,13 @@ export const readVersion = (root: string): string =>
 /** Says why a part must still run, or returns `undefined` if it has passed at any commit of this version. */
 export function whyDue(root: string, part: string, command: string): string | undefined {
   if (!existsSync(resultFile(root, part))) return "has no result";
-  const result: Result = JSON.parse(readFileSync(resultFile(root, part), "utf8"));
+  const text = readFileSync(resultFile(root, part), "utf8");
+  let result: Result;
+  try {
+    result = JSON.parse(text);
+  } catch {
+    return "has a result that is not valid JSON";
+  }
   if (result.version !== readVersion(root)) return `has only a result of version ${result.version}`;
   if (result.command !== `node ${command}`) return "has only the result of another command";
   return result.passed ? undefined : `failed at commit ${result.commit}`;
