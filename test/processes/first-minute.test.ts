@@ -173,26 +173,29 @@ test("a sample keeps its rights over restarts, until it has had a token", async 
   await assertConsoleAnswers(market, 403);
 });
 
-test("a sample that requires keys loses its rights even if the file `access` cannot be written", async (t) => {
-  const market = await startMarket(t, { standalone: true });
-  mkdirSync(join(market.data, "access.1.tmp"));
-  await assertConsoleAnswers(market, 200);
-  await runSuccessfully(market, "access", "shop");
-  await eventually("the marker's removal", () => !existsSync(join(market.data, "sample")));
-  assert.ok(!existsSync(join(market.data, "access")));
-  await assertConsoleAnswers(market, 403);
-});
-
-test("a restored sample has no rights, even beside the old marker", async (t) => {
+test("a sample loses its rights", async (t) => {
   const market = await startMarket(t, { standalone: true });
   const marker = readFileSync(join(market.data, "sample"));
+  // Back up while access is open, so that only the restore can explain why the restored market has no rights.
   await runSuccessfully(market, "backup", market.file("backup"));
-  await market.stop();
-  rmSync(market.data, { recursive: true });
-  await runSuccessfully(market, "restore", market.file("backup"));
-  writeFileSync(join(market.data, "sample"), marker);
-  await market.up();
-  await assertConsoleAnswers(market, 403);
+
+  await t.test("when it requires keys, even if the file `access` cannot be written", async () => {
+    mkdirSync(join(market.data, "access.1.tmp"));
+    await assertConsoleAnswers(market, 200);
+    await runSuccessfully(market, "access", "shop");
+    await eventually("the marker's removal", () => !existsSync(join(market.data, "sample")));
+    assert.ok(!existsSync(join(market.data, "access")));
+    await assertConsoleAnswers(market, 403);
+  });
+
+  await t.test("when it is restored, even beside the old marker", async () => {
+    await market.stop();
+    rmSync(market.data, { recursive: true });
+    await runSuccessfully(market, "restore", market.file("backup"));
+    writeFileSync(join(market.data, "sample"), marker);
+    await market.up();
+    await assertConsoleAnswers(market, 403);
+  });
 });
 
 const items = [{ name: "FishCo", price: 1, quantity: 5 }];
