@@ -12,10 +12,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf, metricTotal } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { requestJsonAsOperator } from "../../src/processes/supervisor/control/running-market.ts";
 import { parseSegmentKey } from "../../src/storage/archive/objects/segment.ts";
 import { markOf } from "../../src/storage/archive/timelines/marks.ts";
 import {
@@ -52,16 +50,12 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
   const market = await startMarket(t, { standalone: true, words: ["--archive", archive] });
   const buy = async (customer: string) =>
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, customer } }));
-  const setAccess = (data: string, kind: string) =>
-    requestJsonAsOperator(data, { method: "PATCH", path: "-/access", body: { kind } });
+  const json = async (subcommand: string, ...words: string[]) =>
+    JSON.parse((await market.run(subcommand, ...words, "--json")).stdout);
   await waitUntilArchiveCaughtUp(market);
   await buy("ann");
   await buy("bob");
-  const leaked = await requestJsonAsOperator<{ readonly id: number }>(market.data, {
-    method: "POST",
-    path: "-/keys",
-    body: { name: "leaked", scopes: ["admin"] },
-  });
+  const leaked = await json("key", "add", "leaked", "--scope", "admin");
   const { price } = dataOf(await call(`${market.url}/stocks/FishCo`));
   const moment = new Date().toISOString();
 
@@ -71,8 +65,8 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
   await buy("ann");
   await call(`${market.url}/orders/1/cancel`, { body: {} });
   await runSuccessfully(market, "forget-customer", "ann");
-  await requestJsonAsOperator(market.data, { method: "DELETE", path: `-/keys/${leaked.id}` });
-  await setAccess(market.data, "private");
+  await runSuccessfully(market, "key", "revoke", `${leaked.id}`);
+  await runSuccessfully(market, "access", "private");
   await market.stop();
 
   const { market: earlier, said } = await restoreAndStart(t, [archive, "--until", moment]);
@@ -109,7 +103,7 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
   assert.equal(await earlier.findReplicaDifferences("--deep"), "");
 
   await t.test("the numbers of orders that a restore dropped are not reused", async () => {
-    await setAccess(earlier.data, "open");
+    await runSuccessfully(earlier, "access", "open");
     const orders = `${earlier.url}/orders`;
     assert.equal((await call(`${orders}?after=3`)).status, 200);
     assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 4);
@@ -171,11 +165,8 @@ test("orders continue while the archive is unavailable, and the archive catches 
   const timeline = await market.watch();
   const { lastIndex = 0 } = await market.process("order-1");
   const ledger = new Ledger(market);
-  while (!timeline.eventsOfKind("order-1", "log-compacted").some(({ through }) => through > lastIndex + 1)) {
-    await ledger.placeOrders(10, { wide: true });
-    // Compaction waits for the store, which pauses between its writes. Ordering faster would only use more CPU time.
-    await sleep(25);
-  }
+  while (!timeline.eventsOfKind("order-1", "log-compacted").some(({ through }) => through > lastIndex + 1))
+    await ledger.placeOrders(5);
   const { orders } = await market.process("order-1");
   await market.stop();
   assert.match(market.supervisorOutput, /lacks the market's newest changes/);
