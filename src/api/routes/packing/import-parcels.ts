@@ -37,6 +37,7 @@ import {
   type ListedParts,
   listedPartsOf,
   mayBeReprint,
+  type PickList,
   readPickList,
   takeFromList,
   wasReplaced,
@@ -269,7 +270,7 @@ async function shipOrder(
   call: ImportCall,
   reads: TableReads,
   file: ParcelFile,
-  pickList: ReadonlyMap<number, ListedParts> | undefined,
+  pickList: PickList | undefined,
   { order, rows, state }: ListedOrder,
 ) {
   const turn = new TurnWorkBudget();
@@ -278,7 +279,7 @@ async function shipOrder(
   const parcels = Map.groupBy(rows, ({ tracking }) => tracking);
   const texts = new Set(parcels.keys());
   const allTexts = new Set(file.labels.get(order)?.map(({ tracking }) => tracking));
-  let listed = pickList && (pickList.get(order) ?? []);
+  let listed = pickList?.(order);
   let booked = state && packingOrder(state);
   const misnumbered = state && (await findMisnumberedRow(reads, state.order, rows));
   for (const parcel of parcels.values()) {

@@ -23,20 +23,23 @@ import type { ParcelRow } from "./parcel-file.ts";
 import { partsOfRow } from "./parts-of-row.ts";
 
 export type ListedParts = PackingOrder["parts"];
+/** Returns the parts that the pick list has for an order. */
+export type PickList = (order: number) => ListedParts;
 type Parcel = RecordedEvent<"order-fulfilled">;
 type Rows = readonly ParcelRow[];
 
 /** Reads the pick list of these orders. Call it before the first parcel is recorded, since that changes the shelves. */
-export async function readPickList(reads: TableReads, numbers: ReadonlySet<number>) {
-  const listed = new Map<number, ListedParts>();
+export async function readPickList(reads: TableReads, numbers: ReadonlySet<number>): Promise<PickList> {
+  // The parts are kept as JSON. A table can have millions, and collecting garbage among so many objects delays orders.
+  const listed = new Map<number, string>();
   const picker = new StockPicker(reads);
   const last = Math.min(Math.max(...numbers), await reads.lastOrderNumber());
   const range = { after: Math.min(...numbers) - 1, before: last + 1 };
   for await (const states of range.after < last ? readUnshippedOrders(reads, range) : []) {
     const { orders } = await picker.pick(states.filter(({ order }) => numbers.has(order.number)));
-    for (const { number, parts } of orders) listed.set(number, parts);
+    for (const { number, parts } of orders) listed.set(number, JSON.stringify(parts));
   }
-  return listed;
+  return (order) => JSON.parse(listed.get(order) ?? "[]");
 }
 
 /** Returns the first shelves that the pick list names for these units, or none if it has too few. */
