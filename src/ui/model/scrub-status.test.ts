@@ -1,7 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterStatus } from "../../protocol/process.ts";
-import { scrubNotes } from "./scrub-status.ts";
+import type { ClusterStatus, ScrubStatus } from "../../protocol/process.ts";
+import { lastScrubLines, scrubNotes } from "./scrub-status.ts";
+
+const clusterWith = (scrubs: ScrubStatus[], engine: ClusterStatus["engine"] = "embedded"): ClusterStatus => ({
+  ...{ market: "toys", resource: "toys", engine, leader: "order-1", term: 1 },
+  processes: scrubs.map((scrub, i) => ({
+    ...{ name: `order-${i + 1}`, role: "order", id: i + 1, pid: 1, address: "", port: 0, restarts: 0 },
+    ...{ up: true, life: "ready", scrub },
+  })),
+});
+
+test("the status shows a running or waiting scrub, also before any has finished", () => {
+  const shown = (...scrubs: ScrubStatus[]) => lastScrubLines(clusterWith(scrubs)).join();
+  assert.equal(shown({}, {}), "");
+  assert.equal(shown({ isRunning: true }), "last scrub: order-1 not yet (one is running)");
+  assert.equal(shown({}, { isDue: true }), "last scrub: order-1 not yet, order-2 not yet (one is waiting)");
+  assert.equal(
+    shown({ finishedAtMs: 1_500 }, { finishedAtMs: 2_000, isDue: true, isRunning: true }),
+    "last scrub: order-1 at 1970-01-01T00:00:01Z, order-2 at 1970-01-01T00:00:02Z (one is running)",
+  );
+});
 
 const cases = [
   ["embedded", 1, 1, "down recover"],
@@ -14,15 +33,11 @@ const cases = [
 
 for (const [engine, damaged, replicas, subcommands] of cases)
   test(`with ${damaged} of ${replicas} databases damaged (${engine}), the advice names: ${subcommands}`, () => {
-    const cluster: ClusterStatus = {
-      ...{ market: "toys", resource: "toys", engine, leader: "order-1", term: 1 },
-      processes: Array.from({ length: replicas }, (_, i) => ({
-        ...{ name: `order-${i + 1}`, role: "order", id: i + 1, pid: 1, address: "", port: 0, restarts: 0 },
-        ...{ up: true, life: "ready", scrub: i < damaged ? { problem: "a row is missing" } : {} },
-      })),
-    };
+    const scrubs = Array.from({ length: replicas }, (_, i) =>
+      i < damaged ? { problem: "a row is missing" } : {},
+    );
     assert.equal(
-      scrubNotes(cluster)[0]
+      scrubNotes(clusterWith(scrubs, engine))[0]
         ?.advice.match(/(?<=`bazaar )\w+/g)
         ?.join(" "),
       subcommands,

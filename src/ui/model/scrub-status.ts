@@ -1,20 +1,21 @@
 /** Describes the results of the replicas' scrubs, for `status`, `doctor` and the console. */
 
-import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
+import type { ClusterStatus, ProcessRow, ScrubStatus } from "../../protocol/process.ts";
 import { recoverAdvice, repairReplicasMin } from "../../protocol/recovery-advice.ts";
 import { usesEmbeddedLog } from "./majority.ts";
 
 type ScrubNote = Readonly<Record<"title" | "meaning" | "advice", string>>;
 
-/** Says when each replica last finished a scrub. Returns no line before the first scrub has finished. */
+function scrubText({ finishedAtMs: atMs, isRunning, isDue }: ScrubStatus): string {
+  const last = atMs === undefined ? "not yet" : `at ${new Date(atMs).toISOString().replace(/\.\d+/, "")}`;
+  return isRunning || isDue ? `${last} (one is ${isRunning ? "running" : "waiting"})` : last;
+}
+
+/** Says when each replica last finished a scrub, and whether one runs or waits. Returns no line before the first is due. */
 export function lastScrubLines({ processes }: ClusterStatus): readonly string[] {
-  if (processes.every(({ scrub }) => scrub?.finishedAtMs === undefined)) return [];
-  const timeText = (atMs: number | undefined): string =>
-    atMs === undefined ? "not yet" : `at ${new Date(atMs).toISOString().replace(/\.\d+/, "")}`;
-  const times = processes.flatMap(({ name, scrub }) =>
-    scrub ? `${name} ${timeText(scrub.finishedAtMs)}` : [],
-  );
-  return [`last scrub: ${times.join(", ")}`];
+  if (!processes.some(({ scrub }) => scrub?.finishedAtMs || scrub?.isRunning || scrub?.isDue)) return [];
+  const texts = processes.flatMap(({ name, scrub }) => (scrub ? `${name} ${scrubText(scrub)}` : []));
+  return [`last scrub: ${texts.join(", ")}`];
 }
 
 function damageAdvice({ name, scrub }: ProcessRow, cluster: ClusterStatus): string {
@@ -38,7 +39,7 @@ export function scrubNotes(cluster: ClusterStatus): readonly ScrubNote[] {
     if (problem !== undefined)
       notes.push({
         title: `The database of ${row.name} is damaged`,
-        meaning: `The replica keeps serving, and may answer wrongly. Its scrub reports: ${problem}.`,
+        meaning: `The replica keeps serving, and may answer wrongly. Its scrub reports: ${problem}. A restart can hide this warning until the next scrub, although the damage remains.`,
         advice: damageAdvice(row, cluster),
       });
     if (overdue !== undefined)

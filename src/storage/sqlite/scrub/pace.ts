@@ -22,6 +22,6 @@ export function createPace({ isPaced, stopFlag }: ScrubControl): Pace {
       restedAtMs = performance.now();
     }
     if (Atomics.load(stopFlag, 0) !== 0)
-      throw unavailableFailure("the scrub gave way to a sale, a shutdown, a state copy or a deep check");
+      throw unavailableFailure("the scrub gave way to other work, such as a shutdown or a state copy");
   };
 }
