@@ -90,6 +90,10 @@ export const actorRecorded = change({
   show: () => ({ number: 0 }),
 });
 
-export const positionBeforeRestore = ({ changes }: ChangeRow): Position | undefined =>
-  changes.find((each): each is ValueOf<typeof actorRecorded> => each.kind === actorRecorded.name)
-    ?.carriedFrom;
+export type RecordedActor = ValueOf<typeof actorRecorded>;
+
+/** Searches all of the row's changes. An import's row has thousands, so do not call it for each of them. */
+export const findActor = ({ changes }: ChangeRow): RecordedActor | undefined =>
+  changes.find((each): each is RecordedActor => each.kind === actorRecorded.name);
+
+export const positionBeforeRestore = (row: ChangeRow): Position | undefined => findActor(row)?.carriedFrom;

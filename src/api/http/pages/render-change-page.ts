@@ -6,7 +6,7 @@ import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
-import { positionBeforeRestore } from "../../../market/changes/actor.ts";
+import { findActor, type RecordedActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -43,10 +43,11 @@ export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<
   const reader = new ByteReader(rows);
   for (let left = reader.varint(); left > 0; left--) {
     const row = readChangeRow(reader);
+    const actor = findActor(row);
     for (const change of row.changes) {
       if (change.kind === "acted") continue;
       const shown = (schema.kindOfChange(change).shownAs?.(change) ?? [change]) as readonly JournalChange[];
-      for (const [part, each] of shown.entries()) yield renderChange(renderer, row, each, part);
+      for (const [part, each] of shown.entries()) yield renderChange(renderer, row, actor, each, part);
     }
   }
   reader.end();
@@ -62,10 +63,10 @@ export interface Attribution {
  * known.
  */
 export function attributionOf(
-  { changes }: ChangeRow<JournalChange>,
+  actor: RecordedActor | undefined,
   change: JournalChange,
 ): Attribution | undefined {
-  const { key, isBuyer, note } = changes.find((each) => each.kind === "acted") ?? {};
+  const { key, isBuyer, note } = actor ?? {};
   if ((key ?? note?.reference) === undefined) return undefined;
   const { followsStockRelease, keepsActor } = schema.kindOfChange(change);
   if (followsStockRelease && !keepsActor) return undefined;
@@ -92,6 +93,7 @@ export function movementForApi({ id, quantity, held, committed, location, aside,
 function renderChange(
   renderer: Renderer,
   row: ChangeRow<JournalChange>,
+  actor: RecordedActor | undefined,
   change: JournalChange,
   part: number,
 ): RenderedChange {
@@ -104,10 +106,10 @@ function renderChange(
     .kindOfChange(change)
     .show(change, renderer, { position, at, confirmedHold });
   const stock = schema.movements(change).map(movementForApi);
-  const attribution = attributionOf(row, change);
+  const attribution = attributionOf(actor, change);
   // A restore re-applies some changes, such as refunds, that the change feed has already shown. Show these copies with
   // the kind "change-carried", so that shops do not pay out a refund twice.
-  const origin = isCarried(change) ? positionBeforeRestore(row) : undefined;
+  const origin = isCarried(change) ? actor?.carriedFrom : undefined;
   const kind = origin === undefined ? change.kind : "change-carried";
   const fields =
     origin === undefined

@@ -3,6 +3,7 @@
 import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
 import { boolean } from "../../../lib/codec.ts";
+import { findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { stockMovementsOfReturn } from "../../../market/changes/order-changes.ts";
@@ -83,6 +84,7 @@ async function* readMovements(reads: TableReads, period: Period) {
 
 function toMovementRows(row: ChangeRow<JournalChange>) {
   const { position, at, changes } = row;
+  const actor = findActor(row);
   return changes.flatMap((change) => {
     const about = findOrderAndCustomer(change);
     return movementsWithReturns(change).map((movement) => ({
@@ -91,7 +93,7 @@ function toMovementRows(row: ChangeRow<JournalChange>) {
       at,
       kind: change.kind,
       about,
-      ...attributionOf(row, change),
+      ...attributionOf(actor, change),
     }));
   });
 }
