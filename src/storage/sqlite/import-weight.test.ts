@@ -5,7 +5,7 @@ import { goods, openShop, requestIdInSession } from "../../app/fixture.test-supp
 import { itemId, logIndex, term } from "../../lib/units.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
-test("the largest count is written at once, and leaves room for orders in the write buffer", () => {
+test("a count of 5,000 items fills a group, but not the whole write buffer", () => {
   const [parts, partRows] = [20, 250];
   const items = Array.from({ length: parts * partRows }, (_, i) => ({
     name: `I${i}`,

@@ -19,17 +19,12 @@ import {
   OrdersPageBuilder,
 } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
-import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
+import { EntryGroup, fullGroupWeight, type SealedGroup } from "./tables/entry-group.ts";
 
 /**
  * The write buffer's limits, in units of `EntryGroup.weight` (roughly, rows). An order with one line weighs about two.
  */
 const weightLimits = {
-  /**
-   * The maximum weight (roughly, number of rows) of one group of log entries. A group is written in one transaction,
-   * which then takes about a tenth of a second at most.
-   */
-  group: 40_000,
   /**
    * The maximum weight (roughly, number of rows) of the whole buffer. At this limit, the replica must wait before it
    * applies more entries.
@@ -78,7 +73,7 @@ export class WriteBuffer {
 
   /** Whether the oldest group of log entries is large enough to be written as one full database transaction. */
   get isGroupFull(): boolean {
-    return this.#groups.length > 1 || this.#oldestGroup().weight >= weightLimits.group;
+    return this.#groups.length > 1 || this.#oldestGroup().weight >= fullGroupWeight;
   }
 
   #oldestGroup(): EntryGroup {
@@ -87,7 +82,7 @@ export class WriteBuffer {
 
   add(index: LogIndex, term: Term, rows: RowChanges): void {
     let group = present(this.#groups.at(-1), "the group that collects entries");
-    if (group.weight >= weightLimits.group) {
+    if (group.weight >= fullGroupWeight) {
       group = new EntryGroup();
       this.#groups.push(group);
     }

@@ -102,10 +102,15 @@ const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
 /**
  * A command with many changes writes as many holds, items or erasures, which cost more than orders. An import fills the
- * write buffer, and all orders then wait until a whole group is written. `otherWeight` keeps that to about 1,200 items.
- * `weightMax` is that of a group: a command cannot be divided, so more would only fill the buffer and stop orders.
+ * write buffer, and all orders then wait until a whole group is written. With `otherWeight`, about 1,200 items fill a group.
  */
-const bulkCommand = { changesMin: 10, holdWeight: 8, otherWeight: 32, weightMax: 40_000 } as const;
+const bulkCommand = { changesMin: 10, holdWeight: 8, otherWeight: 32 } as const;
+
+/**
+ * The weight (roughly, number of rows) at which a group is full. A group is written in one transaction, which then
+ * takes about a tenth of a second at most.
+ */
+export const fullGroupWeight = 40_000;
 
 /**
  * A session's reply is not encoded until the group is sealed, because most are forgotten before then. So the weight of
@@ -183,7 +188,8 @@ export class EntryGroup {
       this.#journal.push(hasHolds ? this.#encode(schema.journalRow, row) : row);
       const bulkWeight = hasHolds ? bulkCommand.holdWeight : bulkCommand.otherWeight;
       const weight = row.entries.length * (row.entries.length < bulkCommand.changesMin ? 1 : bulkWeight);
-      this.weight += 1 + Math.min(weight, bulkCommand.weightMax);
+      // A command cannot be divided among groups, so a higher weight would only fill the buffer and stop orders.
+      this.weight += 1 + Math.min(weight, fullGroupWeight);
     }
     for (const row of returnsIn(rows.journal)) {
       for (const { moved } of row.lines) this.weight += moved?.length ?? 0;
