@@ -14,11 +14,14 @@ const clusterWith = (scrubs: ScrubStatus[], engine: ClusterStatus["engine"] = "e
 test("the status shows a running or waiting scrub, also before any has finished", () => {
   const shown = (...scrubs: ScrubStatus[]) => lastScrubLines(clusterWith(scrubs)).join();
   assert.equal(shown({}, {}), "");
-  assert.equal(shown({ isRunning: true }), "last scrub: order-1 not yet (one is running)");
-  assert.equal(shown({}, { isDue: true }), "last scrub: order-1 not yet, order-2 not yet (one is waiting)");
+  assert.equal(shown({ isRunning: true }), "last scrub: order-1 not yet (a scrub is running)");
+  assert.equal(
+    shown({}, { isDue: true }),
+    "last scrub: order-1 not yet, order-2 not yet (a scrub is waiting)",
+  );
   assert.equal(
     shown({ finishedAtMs: 1_500 }, { finishedAtMs: 2_000, isDue: true, isRunning: true }),
-    "last scrub: order-1 at 1970-01-01T00:00:01Z, order-2 at 1970-01-01T00:00:02Z (one is running)",
+    "last scrub: order-1 at 1970-01-01T00:00:01Z, order-2 at 1970-01-01T00:00:02Z (a scrub is running)",
   );
 });
 

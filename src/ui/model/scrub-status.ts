@@ -8,10 +8,10 @@ type ScrubNote = Readonly<Record<"title" | "meaning" | "advice", string>>;
 
 function scrubText({ finishedAtMs: atMs, isRunning, isDue }: ScrubStatus): string {
   const last = atMs === undefined ? "not yet" : `at ${new Date(atMs).toISOString().replace(/\.\d+/, "")}`;
-  return isRunning || isDue ? `${last} (one is ${isRunning ? "running" : "waiting"})` : last;
+  return isRunning || isDue ? `${last} (a scrub is ${isRunning ? "running" : "waiting"})` : last;
 }
 
-/** Says when each replica last finished a scrub, and whether one runs or waits. Returns no line before the first is due. */
+/** Says when each replica last finished a scrub, and whether one runs or waits. Returns no line if there is nothing to say. */
 export function lastScrubLines({ processes }: ClusterStatus): readonly string[] {
   if (!processes.some(({ scrub }) => scrub?.finishedAtMs || scrub?.isRunning || scrub?.isDue)) return [];
   const texts = processes.flatMap(({ name, scrub }) => (scrub ? `${name} ${scrubText(scrub)}` : []));
