@@ -21,7 +21,7 @@ const readFrozen = (name: string): readonly Uint8Array[] =>
 export const recordedHistories = {
   shop: () => entriesOf(readRecordings()),
   upgrades: () => readFrozen("upgrades"),
-  "rules 13": () => readFrozen("rules-13"),
+  "rules 14": () => readFrozen("rules-14"),
 };
 
 const groupCount = 200;

@@ -1,5 +1,5 @@
 /**
- * Tests that the client library keeps the exports of version 0.3, and still parses that version's replies the same way,
+ * Tests that the client library keeps the exports of versions 0.3 and 0.9, and still parses their replies the same way,
  * even with new fields added.
  */
 import assert from "node:assert/strict";
@@ -16,9 +16,11 @@ interface Sample {
 }
 
 const readReleasedLines = (name: string): string[] =>
-  readFileSync(new URL(`../released/format-6/${name}`, import.meta.url), "utf8")
-    .trimEnd()
-    .split("\n");
+  [6, 12].flatMap((format) =>
+    readFileSync(new URL(`../released/format-${format}/${name}`, import.meta.url), "utf8")
+      .trimEnd()
+      .split("\n"),
+  );
 
 const modules = await Promise.all(
   readReleasedLines("client-exports.txt").map(async (line) => {
@@ -50,7 +52,7 @@ test("every released module of the client keeps its exports", () => {
     for (const name of names) assert(name in exports, `${file} lacks ${name}`);
 });
 
-test("the client parses replies recorded from version 0.3 to the same results, even when unknown fields are added", () => {
+test("the client parses replies recorded from released versions to the same results, even when unknown fields are added", () => {
   for (const { parser, reply, result } of samples) {
     assert.partialDeepStrictEqual(parse(parser, reply), result);
     assert.deepEqual(parse(parser, withNewFields(reply)), parse(parser, reply));

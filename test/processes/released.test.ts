@@ -56,6 +56,12 @@ const allReleases: readonly Release[] = [
   { format: "9-stocks", rules: 11, hasArchive: true },
   { format: 10, rules: 12, hasArchive: true, timeline: partedArchive.kept },
   { format: 11, rules: 13, hasArchive: true, timeline: "3f645dfca16b12c431488b52e2855f1f" },
+  {
+    format: 12,
+    rules: 14,
+    hasArchive: true,
+    timeline: "7db64fce3c03f4925d81b0c1b5f32a4e/4928c976c11a2d44aa56000000000031",
+  },
 ];
 
 /** A format's second folder needs the full depth. */
