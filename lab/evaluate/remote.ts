@@ -124,7 +124,8 @@ async function detectCachedMarket(
   const cached = new Set<RemoteMarket>();
   await poll(async () => {
     for (const market of markets) if (await usesCache(market)) cached.add(market);
-    return cached.size > 0;
+    // A hit at one market says nothing about the other, which may be waiting for its lease.
+    return cached.size === markets.length;
   }, cacheHitTimeoutMs);
   if (markets.length === 2 && cached.size !== 1) {
     throw usageFailure(

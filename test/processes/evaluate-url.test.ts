@@ -91,6 +91,8 @@ test("`evaluate --url` places exactly as many orders as it announces, even if th
     evaluateRemote({ urls: [market.url], token, quick: false, signal: t.signal, announce, ...changes });
 
   await assert.rejects(run({ token: undefined }), /refuses this caller/);
+  // The first address seems to have no cache at first, like a front-end that has no lease.
+  t.mock.method(BazaarClient.prototype, "item", async () => ({ facts: { cache: "bypass" } }), { times: 2 });
   await assert.rejects(run({ urls: [market.url, `${market.url}/api/`] }), /Both markets have their cache on/);
   await assert.rejects(run({ urls: [`127.0.0.1:${market.port}`] }), /--url must be an address/);
   await assert.rejects(run({ announce: () => Promise.reject(new Error("declined")) }), /declined/);
