@@ -7,6 +7,7 @@ import {
   textsUnlessErased,
 } from "../../app/carried-changes.ts";
 import { present } from "../../lib/assert.ts";
+import { findActor } from "../../market/changes/actor.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
@@ -119,7 +120,7 @@ export async function applyCarriedChange(
   const involvesOtherCustomer = changes.some(
     (each) => each.kind === "order-placed" && each.order.customer !== state.order.customer,
   );
-  const acted = involvesOtherCustomer ? undefined : changes.find((each) => each.kind === "acted");
+  const acted = involvesOtherCustomer ? undefined : findActor(later.row);
   const note = textsUnlessErased(acted?.note, state, source)?.reference;
   const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
   if (command === undefined) return isExact ? "carried" : "conflict";

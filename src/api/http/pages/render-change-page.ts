@@ -26,6 +26,7 @@ export interface RenderedChange {
   /** The number in the id. For a change of an order, it is the order's number. */
   readonly number: number;
   readonly row: ChangeRow<JournalChange>;
+  readonly actor: RecordedActor | undefined;
   readonly change: JournalChange;
   readonly json: string;
 }
@@ -117,5 +118,5 @@ function renderChange(
       : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
   const json = toJson({ id, position, at: renderer.isoTime(at), kind, stock, ...fields, ...attribution });
-  return { id, kind, number, row, change, json };
+  return { id, kind, number, row, actor, change, json };
 }

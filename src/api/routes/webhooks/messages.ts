@@ -39,11 +39,11 @@ interface RecentPage {
  * Whether a change in the feed contains erasable texts, with or without a customer. Its note also counts as
  * personal data, because erasing a customer erases the notes of the commands that concerned them.
  */
-const hasPersonalData = ({ row, change }: RenderedChange): boolean =>
+const hasPersonalData = ({ actor, change }: RenderedChange): boolean =>
   hasPersonalTexts(personalRowOf(schema, change) ?? {}) ||
   // A cancellation shows its order with the texts of all earlier events.
   change.kind === "order-cancelled" ||
-  row.changes.some((each) => each.kind === "acted" && each.note?.reference !== undefined);
+  actor?.note?.reference !== undefined;
 
 function toMessage(change: RenderedChange): WebhookMessage {
   const { id, kind, row, json } = change;
