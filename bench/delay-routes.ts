@@ -365,4 +365,13 @@ export const growingCases: readonly DelayCase[] = [
     "orders of 1,000 parts",
     after("largeOrders", { body: { customer: "kits" } }),
   ),
+  requestCase("POST /orders", "1,000 parts, beside 10,000 waiting lists", async (shop) => {
+    const count = shop.scaled(10_000);
+    const soldOut = table("name,price,quantity", count, (i) => `Awaited ${i},5.00,0`);
+    await shop.data("POST /items/import", soldOut);
+    await repeat(count, (i) =>
+      shop.data("POST /waiting-list", { name: `Awaited ${i}`, customer: `collector ${i}` }),
+    );
+    return { body: await shop.largestOrder() };
+  }),
 ];

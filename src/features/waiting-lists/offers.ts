@@ -49,9 +49,13 @@ export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>
   const { byItem } = tableIndexOf(market, waitingListTable);
   if (byItem.size === 0) return [];
   const found = new Set([...stocks].filter((id) => byItem.has(id)));
-  const isListed = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
-  if ([...stocks].some((id) => market.users.has(id)))
-    for (const id of byItem.keys()) if (market.items[id - 1]?.links?.uses?.some(isListed)) found.add(id);
+  for (const stock of stocks) {
+    const bundles = market.users.get(stock);
+    if (bundles === undefined) continue;
+    // This runs for each component of an order, and either collection can be very large. So search the smaller one.
+    const candidates = bundles.size < byItem.size ? bundles : byItem.keys();
+    for (const id of candidates) if (bundles.has(id) && byItem.has(id)) found.add(id);
+  }
   return Array.from(found, (id) => itemWithId(market, id));
 }
 

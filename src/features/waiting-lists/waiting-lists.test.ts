@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
-import { goods, openShop, requestIdInSession, tick } from "../../app/fixture.test-support.ts";
-import { schema } from "../../app/schema.ts";
+import { testSeed } from "../../../scripts/test-seed.ts";
+import { goods, named, openShop, order, requestIdInSession, tick } from "../../app/fixture.test-support.ts";
+import { latestRules, schema } from "../../app/schema.ts";
+import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdsTable } from "../holds/tables.ts";
+import { waitlistedItemsUsing } from "./offers.ts";
 import { waitingListTable } from "./tables.ts";
 
 const byId = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
@@ -158,4 +161,58 @@ test("removing many entries does not shift their list once for each", () => {
   assert.equal(list.length, 25, "the long list is replaced, and never spliced");
   assert.deepEqual(new Set(entries().map(({ item }) => item)), new Set([2]));
   assert.deepEqual([...tableIndexOf(shop.market, waitingListTable).byItem.keys()], [2]);
+});
+
+const usesOf = (ids: Iterable<number>) => Array.from(ids, (each) => ({ item: byId(each), units: 1 }));
+
+test("the waiting lists that draw on some stocks are those of these items and of their bundles, after any edits", () => {
+  for (let seed = testSeed; seed < testSeed + 30; seed++) {
+    const random = seededRandom(seed);
+    const someComponents = () =>
+      new Set(Array.from({ length: integerBetween(random, 0, 3) }, () => integerBetween(random, 1, 6)));
+    const { shop, id, join } = soldOutShop(latestRules);
+    const [awaited, components] = [new Set<number>(), new Map<number, Set<number>>()];
+    // Some shops get more waiting lists than a component has bundles, and others fewer.
+    const joinShare = random() / 2;
+    for (let step = 0; step < 80; step++) {
+      const item = integerBetween(random, 1, 30);
+      if (random() < joinShare) {
+        assert.equal(join(item, `fan ${step}`).kind, "waiting-list-entry");
+        awaited.add(item);
+      } else if (item > 6 && random() < 0.8) {
+        const used = someComponents();
+        const reply = shop.runOne({ kind: "edit-item", id: id(), item: byId(item), uses: usesOf(used) });
+        assert.notEqual(reply.kind, "refused");
+        components.set(item, used);
+      } else {
+        shop.runOne({ kind: "remove-entries", id: id(), name: `item-${item}` });
+        awaited.delete(item);
+      }
+      const stocks = [...someComponents(), item];
+      const expected = [...awaited].filter((each) =>
+        stocks.some((stock) => stock === each || components.get(each)?.has(stock)),
+      );
+      const found = waitlistedItemsUsing(shop.market, new Set(stocks.map(itemId))).map((each) => each.id);
+      assert.deepEqual(found.sort(), expected.sort(), `seed ${seed}, step ${step}`);
+    }
+  }
+});
+
+test("ordering a bundle costs no more with many unrelated waiting lists, or with many bundles of the same component", (t) => {
+  /** Counts the waiting lists that one order iterates over or looks up. */
+  function countVisits({ lists, bundles }: { lists: number; bundles: number }) {
+    const { shop, id, join } = soldOutShop(latestRules);
+    shop.runOne({ kind: "edit-item", id: id(), item: byId(51), delta: 1 });
+    for (let i = 0; i < bundles; i++) {
+      const item = { name: `kit-${i}`, priceMinor: 5, quantity: 1, uses: usesOf([51]) };
+      shop.runOne({ kind: "add-item", id: id(), item });
+    }
+    for (let item = 1; item <= lists; item++) join(item, `fan ${item}`);
+    const { byItem } = tableIndexOf(shop.market, waitingListTable);
+    const [scans, lookups] = [t.mock.method(byItem, "keys"), t.mock.method(byItem, "has")];
+    assert.notEqual(shop.runOne(order(id(), "buy", named("kit-0", 1))).kind, "refused");
+    return scans.mock.callCount() * lists + lookups.mock.callCount();
+  }
+  assert.equal(countVisits({ lists: 50, bundles: 1 }), countVisits({ lists: 5, bundles: 1 }));
+  assert.equal(countVisits({ lists: 1, bundles: 50 }), countVisits({ lists: 1, bundles: 5 }));
 });
