@@ -267,6 +267,8 @@ const saleCases = [
   waitingCase("POST /waiting-list/remove", { body: { name: "Sold out" } }),
 ];
 
+const giftBoxOrder = { name: "Gift box", quantity: 1 };
+
 const keyCase = (route: string): DelayCase =>
   requestCase(route, "200 keys", async (shop) => {
     await shop.manyKeys();
@@ -366,12 +368,21 @@ export const growingCases: readonly DelayCase[] = [
     after("largeOrders", { body: { customer: "kits" } }),
   ),
   requestCase("POST /orders", "1,000 parts, beside 10,000 waiting lists", async (shop) => {
-    const count = shop.scaled(10_000);
-    const soldOut = table("name,price,quantity", count, (i) => `Awaited ${i},5.00,0`);
-    await shop.data("POST /items/import", soldOut);
-    await repeat(count, (i) =>
-      shop.data("POST /waiting-list", { name: `Awaited ${i}`, customer: `collector ${i}` }),
-    );
+    await shop.manyWaitingLists();
     return { body: await shop.largestOrder() };
+  }),
+  requestCase(
+    "POST /orders",
+    "a component of 10,000 waiting lists",
+    after("manyWaitingLists", { body: giftBoxOrder }),
+  ),
+  requestCase(
+    "GET /waiting-list",
+    "1,000 entries of 10,000 waiting lists",
+    after("manyWaitingLists", { query: "limit=1000", atLeast: 10 }),
+  ),
+  delayCase("POST /orders/batch", "200 orders of a component of 10,000 waiting lists", async (shop) => {
+    await shop.manyWaitingLists();
+    return () => shop.place(times(200, () => giftBoxOrder));
   }),
 ];

@@ -230,6 +230,20 @@ export class Shop {
     return (await join(-1)).id;
   });
 
+  /** Adds 10,000 bundles of `Gift box` and the sold-out `Ribbon`, each with a waiting list. Other lists are emptied to make room. */
+  readonly manyWaitingLists = lazy(async () => {
+    while ((await this.data<readonly Data[]>("GET /waiting-list?limit=1")).length > 0)
+      await this.text("POST /waiting-list/remove", { name: "Sold out" });
+    await this.addItem("Gift box", { quantity: plenty });
+    await this.addItem("Ribbon", { quantity: 0 });
+    await repeat(this.scaled(10_000), (i) =>
+      this.addItem(`Gift ${i}`, { uses: [{ name: "Gift box" }, { name: "Ribbon" }] }),
+    );
+    await repeat(this.scaled(10_000), (i) =>
+      this.data("POST /waiting-list", { name: `Gift ${i}`, customer: `collector ${i}` }),
+    );
+  });
+
   /** Adds what a sale with 200 items and 200 products needs, and returns that sale's body. */
   async largestSale(name: string): Promise<object> {
     const [items, products] = [times(200, (i) => `${name} item ${i}`), times(200, (i) => `${name} ${i}`)];

@@ -7,7 +7,7 @@
 import { firstIndexWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
-import { isOnSale } from "../../market/items/bundle-terms.ts";
+import { effectiveTerms, isOnSale } from "../../market/items/bundle-terms.ts";
 import { availableUnits, stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, itemWithId, type Market, tableIndexOf } from "../../market/state/market.ts";
@@ -49,12 +49,13 @@ export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>
   const { byItem } = tableIndexOf(market, waitingListTable);
   if (byItem.size === 0) return [];
   const found = new Set([...stocks].filter((id) => byItem.has(id)));
-  for (const stock of stocks) {
-    const bundles = market.users.get(stock);
-    if (bundles === undefined) continue;
-    // This runs for each component of an order, and either collection can be very large. So search the smaller one.
-    const candidates = bundles.size < byItem.size ? bundles : byItem.keys();
-    for (const id of candidates) if (bundles.has(id) && byItem.has(id)) found.add(id);
+  const bundleSets = [...stocks].flatMap((id) => market.users.get(id) ?? []);
+  // A market can have very many bundles of these stocks, or very many waiting lists. Search whichever are fewer.
+  if (bundleSets.reduce((count, { size }) => count + size, 0) < byItem.size) {
+    for (const bundles of bundleSets) for (const id of bundles) if (byItem.has(id)) found.add(id);
+  } else {
+    const isListed = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
+    for (const id of byItem.keys()) if (market.items[id - 1]?.links?.uses?.some(isListed)) found.add(id);
   }
   return Array.from(found, (id) => itemWithId(market, id));
 }
@@ -64,8 +65,9 @@ export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>
  * stock.
  */
 function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup[] {
-  const available = isOnSale(market.items, item, market.time) ? availableUnits(market.items, item) : 0;
-  const groups = available === 0 ? [] : (tableIndexOf(market, waitingListTable).byItem.get(item.id) ?? []);
+  const available = availableUnits(market.items, item);
+  if (available === 0 || !isOnSale(market.items, item, market.time)) return [];
+  const groups = tableIndexOf(market, waitingListTable).byItem.get(item.id) ?? [];
   return [...groups].flatMap(([quantity, group]) => (quantity <= available ? [group] : []));
 }
 
@@ -77,8 +79,11 @@ function entryGroupsWithinStock(market: Market, item: Item): readonly EntryGroup
  */
 function linesToOffer(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
-  if (availableUnits(market.items, itemWithId(market, id)) < quantity) return "anybody";
-  if (row.isBuyer && isHidden(itemWithId(market, id))) return "customer";
+  const item = itemWithId(market, id);
+  // If the limit was lowered below this quantity, checking each customer of a long list would delay every order.
+  const { maxPerCustomer = quantity } = effectiveTerms(market.items, item);
+  if (Math.min(availableUnits(market.items, item), maxPerCustomer) < quantity) return "anybody";
+  if (row.isBuyer && isHidden(item)) return "customer";
   const lines = checkAndAllocateLines(market, "buy", {
     shape: "single",
     lines: [{ item: { kind: "id", id }, quantity }],
@@ -173,6 +178,27 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
   }
 }
 
+/** The units of one stock that a group of waiting-list entries asks for. */
+interface Claim {
+  readonly stock: ItemId;
+  readonly units: number;
+  readonly isFillable: () => boolean;
+}
+
+/** Returns what the item's waiting list asks of each stock. A group is checked at most once, for all its stocks. */
+function claimsOf(market: Market, item: Item): readonly Claim[] {
+  return entryGroupsWithinStock(market, item).flatMap((group) => {
+    let result: boolean | undefined;
+    const isFillable = (): boolean => (result ??= hasFillableEntry(market, group));
+    const wanted = group.length * (group[0]?.quantity ?? 0);
+    return stocksTakenPerUnit(item).map(({ id, units }) => ({
+      stock: id,
+      units: units * wanted,
+      isFillable,
+    }));
+  });
+}
+
 /**
  * Refuses a request that needs units withheld for customers on waiting lists. An item's waiting list is ignored unless
  * `isServed(item)` is true. As a simplification, if one entry can be filled, all entries for the same item and quantity
@@ -195,24 +221,24 @@ export function checkWithheldUnits(
     const demand = isUnstocked ? undefined : demands.get(id);
     if (demand !== undefined) demands.set(id, { ...demand, requested: demand.requested - quantity });
   }
+  const served = waitlistedItemsUsing(market, new Set(demands.keys())).filter(
+    (item) => availableUnits(market.items, item) > 0 && isServed(item),
+  );
+  const claimsByStock = Map.groupBy(
+    served.flatMap((item) => claimsOf(market, item)),
+    ({ stock }) => stock,
+  );
   for (const [id, { first, requested }] of demands) {
+    const claims = claimsByStock.get(id);
+    if (claims === undefined) continue;
     const { name, quantity: free, held } = itemWithId(market, id);
-    const claims = waitlistedItemsUsing(market, new Set([id]))
-      .filter(isServed)
-      .flatMap((item) => {
-        const units = stocksTakenPerUnit(item).find((stock) => stock.id === id)?.units ?? 0;
-        return entryGroupsWithinStock(market, item).map((group) => ({
-          group,
-          units: units * group.length * (group[0]?.quantity ?? 0),
-        }));
-      });
     const sum = (all: typeof claims): number =>
       Math.min(
         free,
         all.reduce((total, { units }) => total + units, 0),
       );
     if (requested <= free - sum(claims)) continue;
-    const withheld = sum(claims.filter(({ group }) => hasFillableEntry(market, group)));
+    const withheld = sum(claims.filter(({ isFillable }) => isFillable()));
     if (withheld === 0 || requested <= free - withheld) continue;
     const shortage = {
       line: first.line,

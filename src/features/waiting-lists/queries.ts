@@ -1,11 +1,12 @@
 /** Looks up waiting-list entries, and computes their places in line. */
 
-import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
+import { type CodecValue, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
+import type { ItemId } from "../../lib/units.ts";
 import { query } from "../../market/core/query.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
-import { type Item, itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
+import { itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
@@ -28,43 +29,59 @@ export const entriesOfCustomer = (market: Market, customer: string): readonly En
   tableIndexOf(market, waitingListTable).byCustomer.get(customerKey(customer)) ?? [];
 
 /**
- * Caches the results of `competingItemsOf` during one query. The key is a list of ids of items whose stock is
- * contested. The value lists the items on sale that have a waiting list and draw on that stock.
+ * Returns the stocks for which other items' waiting lists may compete with this entry, such as a component that bundles
+ * share. If some components have too little stock to fill the entry, only those components are considered.
  */
-type CompetingItemsCache = Map<string, readonly Item[]>;
-
-/**
- * Returns the other items whose waiting lists compete with this entry for units, such as bundles that share a
- * component. If some components have too little stock to fill the entry, only those components are considered.
- */
-function competingItemsOf(
-  market: Market,
-  { item, quantity }: EntryRow,
-  cache: CompetingItemsCache,
-): readonly Item[] {
+function contestedStocksOf(market: Market, { item, quantity }: EntryRow): readonly ItemId[] {
+  if (!waitingListRules.of(market).placesSpanItems) return [];
+  const { byItem } = tableIndexOf(market, waitingListTable);
   const stocks = stocksTakenPerUnit(itemWithId(market, item));
   const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
-  const ids = (missing.length > 0 ? missing : stocks).map(({ id }) => id);
-  const rivals =
-    cache.get(ids.join()) ??
-    waitlistedItemsUsing(market, new Set(ids)).filter((each) => isOnSale(market.items, each, market.time));
-  cache.set(ids.join(), rivals);
-  return rivals.filter(({ id }) => id !== item);
+  const isShared = (id: ItemId): boolean => (market.users.get(id)?.size ?? 0) + (byItem.has(id) ? 1 : 0) > 1;
+  return (missing.length > 0 ? missing : stocks).map(({ id }) => id).filter(isShared);
 }
 
-/** Returns the entry's place on its waiting list, counted from 1. */
-export function placeInWaitingList(
-  market: Market,
-  entry: EntryRow,
-  cache: CompetingItemsCache = new Map(),
-): number {
+/**
+ * For each of `entries`, which must be sorted by rank, counts the entries for `items` that have at most its rank. Each
+ * list is visited once, because a page of entries can compete with many thousands of lists.
+ */
+function countUpToEach(market: Market, items: Iterable<ItemId>, entries: readonly EntryRow[]): number[] {
   const { byItem } = tableIndexOf(market, waitingListTable);
-  const rivals = waitingListRules.of(market).placesSpanItems ? competingItemsOf(market, entry, cache) : [];
-  let place = 0;
-  for (const { id } of [{ id: entry.item }, ...rivals])
-    for (const group of byItem.get(id)?.values() ?? []) place += countEntriesUpToRank(group, rankOf(entry));
-  return place;
+  const sincePrevious = entries.map(() => 0);
+  for (const id of items)
+    for (const group of byItem.get(id)?.values() ?? [])
+      for (let counted = 0; counted < group.length; ) {
+        // Find the first of `entries` that the group's next entry precedes, or is.
+        const i = countEntriesUpToRank(entries, rankOf(group[counted] as EntryRow) - 1);
+        if (i === entries.length) break;
+        const end = countEntriesUpToRank(group, rankOf(entries[i] as EntryRow));
+        sincePrevious[i] = (sincePrevious[i] as number) + end - counted;
+        counted = end;
+      }
+  let total = 0;
+  return sincePrevious.map((count) => (total += count));
 }
+
+/** Returns each entry's place on its waiting list, counted from 1. `entries` must be stored, and sorted by rank. */
+function placesOf(market: Market, entries: readonly EntryRow[]): ReadonlyMap<EntryRow, number> {
+  const places = new Map<EntryRow, number>();
+  for (const alike of Map.groupBy(entries, (entry) => contestedStocksOf(market, entry).join()).values()) {
+    const listed = waitlistedItemsUsing(market, new Set(contestedStocksOf(market, alike[0] as EntryRow)));
+    const rivals = new Set(
+      listed.filter((item) => isOnSale(market.items, item, market.time)).map(({ id }) => id),
+    );
+    const counts = countUpToEach(market, rivals, alike);
+    for (const [i, entry] of alike.entries()) {
+      // The entry's own list always counts, also if its item shares no stock or is not on sale.
+      const [own = 0] = rivals.has(entry.item) ? [] : countUpToEach(market, [entry.item], [entry]);
+      places.set(entry, own + (counts[i] as number));
+    }
+  }
+  return places;
+}
+
+export const placeInWaitingList = (market: Market, entry: EntryRow): number =>
+  placesOf(market, [entry]).get(entry) as number;
 
 /** A query result: a waiting entry with its place in line, or the offer that the entry has become. */
 export const entryView = record("an entry or its offer", {
@@ -72,12 +89,15 @@ export const entryView = record("an entry or its offer", {
   offer: optional(2, holdRow),
 });
 
-const entryWithPlace = (market: Market, entry: EntryRow, cache?: CompetingItemsCache) => ({
-  waiting: {
-    entry: { ...entry, name: itemWithId(market, entry.item).name },
-    place: placeInWaitingList(market, entry, cache),
-  },
-});
+function entriesWithPlaces(market: Market, entries: readonly EntryRow[]): CodecValue<typeof entryView>[] {
+  const places = placesOf(market, entries);
+  return entries.map((entry) => ({
+    waiting: {
+      entry: { ...entry, name: itemWithId(market, entry.item).name },
+      place: places.get(entry) as number,
+    },
+  }));
+}
 
 const entryQuery = query({
   kind: "waiting-list-entry",
@@ -87,7 +107,7 @@ const entryQuery = query({
   run(market, { hold }) {
     const [entry, held] = [findEntry(market, hold), currentHold(market, hold)];
     return entry !== undefined
-      ? [entryWithPlace(market, entry)]
+      ? entriesWithPlaces(market, [entry])
       : held?.marks?.isOffer
         ? [{ offer: held }]
         : [];
@@ -135,10 +155,7 @@ const waitingListQuery = query({
   code: 111,
   fields: entryFilter,
   row: entryView,
-  run(market, filter) {
-    const cache: CompetingItemsCache = new Map();
-    return selectEntries(market, filter).map((entry) => entryWithPlace(market, entry, cache));
-  },
+  run: (market, filter) => entriesWithPlaces(market, selectEntries(market, filter)),
 });
 
 export const waitingListQueries = [entryQuery, waitingListQuery] as const;

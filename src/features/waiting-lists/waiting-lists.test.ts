@@ -20,12 +20,12 @@ function soldOutShop(rules = integritySince) {
   const shop = openShop({ ...definition, items }, rules);
   let sequence = 0;
   const id = () => requestIdInSession(sequence++);
-  const join = (item: number, customer: string) =>
+  const join = (item: number, customer: string, quantity = 1) =>
     shop.runOne({
       kind: "join-waiting-list",
       id: id(),
       item: byId(item),
-      quantity: 1,
+      quantity,
       customer,
       ticks: 9,
       hold: [sequence, 0, 0, 0],
@@ -215,4 +215,29 @@ test("ordering a bundle costs no more with many unrelated waiting lists, or with
   }
   assert.equal(countVisits({ lists: 50, bundles: 1 }), countVisits({ lists: 5, bundles: 1 }));
   assert.equal(countVisits({ lists: 1, bundles: 50 }), countVisits({ lists: 1, bundles: 5 }));
+});
+
+test("entries above a lowered limit per customer withhold nothing, and an order does not check each of them", () => {
+  const { shop, id, join, entries } = soldOutShop(latestRules);
+  for (let i = 0; i < 20; i++) join(1, `pair ${i}`, 2);
+  join(1, "single");
+  shop.run([
+    { kind: "edit-item", id: id(), item: byId(1), terms: { maxPerCustomer: 1 } },
+    { kind: "edit-item", id: id(), item: byId(1), delta: 5 },
+  ]);
+  const offers = rowsOf(shop.market, holdsTable).all();
+  assert.deepEqual(
+    offers.map(({ customer }) => customer),
+    ["single"],
+  );
+  const checked = new Set();
+  for (const row of entries()) {
+    const { customer } = row;
+    Object.defineProperty(row, "customer", { get: () => checked.add(customer) && customer });
+  }
+  assert.notEqual(
+    shop.runOne({ ...order(id(), "buy", named("item-1", 1)), customer: "ann" }).kind,
+    "refused",
+  );
+  assert.deepEqual([...checked], ["pair 0"]);
 });
