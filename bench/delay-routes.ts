@@ -381,8 +381,8 @@ export const growingCases: readonly DelayCase[] = [
     "1,000 entries of 10,000 waiting lists",
     after("manyWaitingLists", { query: "limit=1000", atLeast: 10 }),
   ),
-  delayCase("POST /orders/batch", "200 orders of a component of 10,000 waiting lists", async (shop) => {
+  delayCase("POST /orders/batch", "500 orders of a component of 10,000 waiting lists", async (shop) => {
     await shop.manyWaitingLists();
-    return () => shop.place(times(200, () => giftBoxOrder));
+    return () => shop.place(times(500, () => giftBoxOrder));
   }),
 ];

@@ -41,6 +41,8 @@ interface TakenUnitsCheck<Refusals> {
   readonly refusals: readonly Refusals[];
   /** Whether this market needs the check at all. It lets a market that does not use the feature skip `decide`. */
   applies(market: Market): boolean;
+  /** See `Policy`. */
+  workIn?(market: Market, request: Pick<LinesRequest, "lines">): number;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,
     taking: UnitsToTake,
@@ -65,12 +67,12 @@ export function takenLines(
 }
 
 export function policiesFromUnitsCheck<Refusals>({
-  refusals,
   applies,
   decide: check,
+  ...shared
 }: TakenUnitsCheck<Refusals>) {
   const making: Policy<AnyCommand & LinesRequest & Partial<Pick<OrderRequest, "side">>, Refusals> = {
-    refusals,
+    ...shared,
     decide(transaction, command, decide) {
       if (command.side === "sell" || !applies(transaction.market)) return decide(command);
       const lines = takenLines(transaction.market, command.lines);
@@ -83,7 +85,7 @@ export function policiesFromUnitsCheck<Refusals>({
     },
   };
   const changing: Policy<AnyCommand & RecordOf<typeof changeHoldBody>, Refusals> = {
-    refusals,
+    ...shared,
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;
       const hold = applies(market) ? findActiveHold(market, command.hold) : undefined;
@@ -105,7 +107,7 @@ export function policiesFromUnitsCheck<Refusals>({
     },
   };
   const exchanging: Policy<AnyCommand & ExchangeRequest, Refusals> = {
-    refusals,
+    ...shared,
     decide(transaction, command, decide) {
       // Skip the check if the exchange uses a waiting-list offer. The offer's units are already held, so no free units
       // are taken.

@@ -111,7 +111,9 @@ const orderCostEstimateQuery = query({
   fields: { orders: bytes },
   row: varint(),
   run: (market, { orders }) =>
-    decodeOrderRequests(orders).map((order) => Math.ceil(estimateAllocationWork(market, order))),
+    decodeOrderRequests(orders).map((order) =>
+      Math.ceil(market.schema.workIn(market, { ...order, kind: "place" })),
+    ),
 });
 
 export const orders = {

@@ -4,18 +4,31 @@ import { equalHash } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy, StockReleaseHandler } from "../../market/core/policy.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
+import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
+import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { stockRefusals } from "../../market/stock/stock-refusals.ts";
+import { waitingListsPerWorkUnit } from "../../market/values/work.ts";
 import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
 import { extraTickPerHold, holdsTable } from "../holds/tables.ts";
-import { policiesFromUnitsCheck } from "../holds/taken-lines.ts";
+import { policiesFromUnitsCheck, takenLines } from "../holds/taken-lines.ts";
+import type { LinesRequest } from "../orders/order-request.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
 import { checkWithheldUnits, makeOffers, waitlistedItemsUsing } from "./offers.ts";
 import { removeEntry } from "./removal.ts";
 import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
+
+/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
+function estimateListWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
+  const lists = tableIndexOf(market, waitingListTable).byItem.size;
+  if (lists < waitingListsPerWorkUnit) return 0;
+  let bundles = 0;
+  for (const { item } of takenLines(market, lines))
+    for (const { id } of stocksTakenPerUnit(item)) bundles += market.users.get(id)?.size ?? 0;
+  return Math.floor(Math.min(bundles, lists) / waitingListsPerWorkUnit);
+}
 
 /**
  * Policies that give waiting lists priority: other buyers may not take units that could be offered to a waiting
@@ -28,6 +41,7 @@ export const {
 } = policiesFromUnitsCheck<(typeof stockRefusals)[0]>({
   refusals: [stockRefusals[0]],
   applies: (market) => tableIndexOf(market, waitingListTable).byItem.size > 0,
+  workIn: estimateListWork,
   decide: ({ market }, { lines, exchange }, decide) =>
     checkWithheldUnits(market, lines, (item) => !isReservedForSaleQueue(market, item), exchange?.restocked) ??
     decide(),

@@ -3,12 +3,13 @@ import { test } from "node:test";
 import { stageImportCommand } from "../../../lab/features/imports/generator.test-support.ts";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { goods, named, openShop, order, requestIdInSession, tick } from "../../app/fixture.test-support.ts";
-import { latestRules, schema } from "../../app/schema.ts";
+import { estimateCommandWork, latestRules, schema } from "../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { correctionsSince, integritySince, salesSince } from "../../market/versions.ts";
 import { holdsTable } from "../holds/tables.ts";
+import { EncodedOrders } from "../orders/encoded-orders.ts";
 import { waitlistedItemsUsing } from "./offers.ts";
 import { waitingListTable } from "./tables.ts";
 
@@ -240,4 +241,28 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
     "refused",
   );
   assert.deepEqual([...checked], ["pair 0"]);
+});
+
+test("the leader's and a batch's estimates of an order grow only with the waiting lists that it may have to search", () => {
+  const { shop, id, join } = soldOutShop(latestRules);
+  for (let item = 11; item <= 50; item++)
+    shop.runOne({ kind: "edit-item", id: id(), item: byId(item), uses: usesOf([1]) });
+  const commands = ["item-1", "item-11", "item-2"].map((name) => order(id(), "buy", named(name, 1)));
+  const batch = new EncodedOrders();
+  for (const command of commands) batch.add(command);
+  const query = { kind: "stock-work", orders: batch.bodies(0, 3) };
+  const { run } = schema.queries.find(({ name }) => name === query.kind) ?? assert.fail();
+  const estimates = () => [
+    commands.map((each) => estimateCommandWork(each, shop.market)),
+    run(shop.market, query),
+  ];
+  assert.deepEqual(estimates(), [
+    [5, 7, 5],
+    [0, 2, 0],
+  ]);
+  for (let item = 11; item <= 50; item++) join(item, `fan ${item}`);
+  assert.deepEqual(estimates(), [
+    [7, 9, 5],
+    [2, 4, 0],
+  ]);
 });

@@ -2,6 +2,7 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { ChangeKind } from "../changes/change.ts";
+import type { Market } from "../state/market.ts";
 import type { AnyDecision, RefusalKind } from "../state/reply.ts";
 import type { Transaction } from "../state/transaction.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
@@ -14,6 +15,8 @@ import type { WriteSet } from "./write-set.ts";
 export interface Policy<C extends AnyCommand, Refusals = never> {
   /** The rules version that the command needs for the fields that only this policy reads. */
   since?(command: C): number;
+  /** What the policy adds to the command's `workIn`, its estimated processing cost in this market. */
+  workIn?(market: Market, command: C): number;
   readonly refusals: readonly Refusals[];
   /** The kinds of change that the policy itself may add to the change feed. */
   readonly changes?: readonly ChangeKind[];
@@ -75,9 +78,13 @@ export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
 
 function withPolicy(inner: CommandKind, policy: PolicyFor<AnyCommand>): CommandKind {
   const [own, added] = [inner.since, policy.since];
+  const { workIn } = policy;
   return {
     ...inner,
     since: added ? (command) => Math.max(typeof own === "number" ? own : own(command), added(command)) : own,
+    ...(workIn && {
+      workIn: (market, command) => (inner.workIn?.(market, command) ?? 0) + workIn(market, command),
+    }),
     refusals: [...inner.refusals, ...policy.refusals],
     changes: [...inner.changes, ...(policy.changes ?? [])],
     decide: (transaction, command) =>

@@ -64,6 +64,12 @@ export const workPerExtraStockSource = 2;
 /** Searching this many of an item's locations costs one unit of work (about a microsecond). */
 export const locationsPerWorkUnit = 10;
 
+/**
+ * Searching this many waiting lists counts as one unit of work. The estimate is low on purpose: it keeps the parts of a
+ * batch short enough, and a higher one would refuse batches that can finish in time.
+ */
+export const waitingListsPerWorkUnit = 20;
+
 export function orderWork(order: {
   readonly lines: readonly unknown[];
   readonly adjustments?: readonly unknown[];
