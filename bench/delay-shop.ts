@@ -230,9 +230,9 @@ export class Shop {
     return (await join(-1)).id;
   });
 
-  /** Adds 10,000 bundles of `Gift box` and the sold-out `Ribbon`, each with a waiting list. Other lists are emptied to make room. */
+  /** Adds 10,000 bundles of `Gift box` and the sold-out `Ribbon`, each with a waiting list. The list of `Sold out` is emptied to make room. */
   readonly manyWaitingLists = lazy(async () => {
-    while ((await this.data<readonly Data[]>("GET /waiting-list?limit=1")).length > 0)
+    while ((await this.data<readonly Data[]>("GET /waiting-list?limit=1&name=Sold%20out")).length > 0)
       await this.text("POST /waiting-list/remove", { name: "Sold out" });
     await this.addItem("Gift box", { quantity: plenty });
     await this.addItem("Ribbon", { quantity: 0 });

@@ -37,12 +37,14 @@ export interface UnitsToTake {
   readonly requested: LinesRequest["lines"];
 }
 
+export type UnitsRequest = Pick<LinesRequest, "lines"> & Partial<Pick<OrderRequest, "side">>;
+
 interface TakenUnitsCheck<Refusals> {
   readonly refusals: readonly Refusals[];
   /** Whether this market needs the check at all. It lets a market that does not use the feature skip `decide`. */
   applies(market: Market): boolean;
   /** See `Policy`. */
-  workIn?(market: Market, request: Pick<LinesRequest, "lines">): number;
+  workIn?(market: Market, request: UnitsRequest): number;
   decide<Decision extends AnyDecision>(
     transaction: Transaction,
     taking: UnitsToTake,

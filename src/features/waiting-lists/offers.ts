@@ -185,17 +185,14 @@ interface Claim {
   readonly isFillable: () => boolean;
 }
 
-/** Returns what the item's waiting list asks of each stock. A group is checked at most once, for all its stocks. */
-function claimsOf(market: Market, item: Item): readonly Claim[] {
+/** Returns what the item's waiting list asks of each of `stocks`. A group is checked at most once, for all of them. */
+function claimsOf(market: Market, item: Item, stocks: ReadonlySet<ItemId>): readonly Claim[] {
+  const taken = stocksTakenPerUnit(item).filter(({ id }) => stocks.has(id));
   return entryGroupsWithinStock(market, item).flatMap((group) => {
     let result: boolean | undefined;
     const isFillable = (): boolean => (result ??= hasFillableEntry(market, group));
     const wanted = group.length * (group[0]?.quantity ?? 0);
-    return stocksTakenPerUnit(item).map(({ id, units }) => ({
-      stock: id,
-      units: units * wanted,
-      isFillable,
-    }));
+    return taken.map(({ id, units }) => ({ stock: id, units: units * wanted, isFillable }));
   });
 }
 
@@ -221,11 +218,13 @@ export function checkWithheldUnits(
     const demand = isUnstocked ? undefined : demands.get(id);
     if (demand !== undefined) demands.set(id, { ...demand, requested: demand.requested - quantity });
   }
-  const served = waitlistedItemsUsing(market, new Set(demands.keys())).filter(
+  const stocks = new Set(demands.keys());
+  // Most items with a waiting list are sold out, and that is the cheaper test.
+  const served = waitlistedItemsUsing(market, stocks).filter(
     (item) => availableUnits(market.items, item) > 0 && isServed(item),
   );
   const claimsByStock = Map.groupBy(
-    served.flatMap((item) => claimsOf(market, item)),
+    served.flatMap((item) => claimsOf(market, item, stocks)),
     ({ stock }) => stock,
   );
   for (const [id, { first, requested }] of demands) {

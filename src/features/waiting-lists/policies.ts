@@ -12,8 +12,7 @@ import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
 import { extraTickPerHold, holdsTable } from "../holds/tables.ts";
-import { policiesFromUnitsCheck, takenLines } from "../holds/taken-lines.ts";
-import type { LinesRequest } from "../orders/order-request.ts";
+import { policiesFromUnitsCheck, takenLines, type UnitsRequest } from "../holds/taken-lines.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
 import { checkWithheldUnits, makeOffers, waitlistedItemsUsing } from "./offers.ts";
 import { removeEntry } from "./removal.ts";
@@ -21,12 +20,14 @@ import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
 
 /** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
-function estimateListWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
+function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
   const lists = tableIndexOf(market, waitingListTable).byItem.size;
-  if (lists < waitingListsPerWorkUnit) return 0;
+  if (side === "sell" || lists < waitingListsPerWorkUnit) return 0;
+  const stocks = takenLines(market, lines).flatMap(({ item }) =>
+    stocksTakenPerUnit(item).map(({ id }) => id),
+  );
   let bundles = 0;
-  for (const { item } of takenLines(market, lines))
-    for (const { id } of stocksTakenPerUnit(item)) bundles += market.users.get(id)?.size ?? 0;
+  for (const id of new Set(stocks)) bundles += market.users.get(id)?.size ?? 0;
   return Math.floor(Math.min(bundles, lists) / waitingListsPerWorkUnit);
 }
 

@@ -3,7 +3,7 @@
 import { type CodecValue, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { query } from "../../market/core/query.ts";
+import { type QueryRows, query } from "../../market/core/query.ts";
 import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
@@ -51,7 +51,7 @@ function countUpToEach(market: Market, items: Iterable<ItemId>, entries: readonl
   for (const id of items)
     for (const group of byItem.get(id)?.values() ?? [])
       for (let counted = 0; counted < group.length; ) {
-        // Find the first of `entries` that the group's next entry precedes, or is.
+        // Find the first of `entries` whose rank is at least that of the group's next entry.
         const i = countEntriesUpToRank(entries, rankOf(group[counted] as EntryRow) - 1);
         if (i === entries.length) break;
         const end = countEntriesUpToRank(group, rankOf(entries[i] as EntryRow));
@@ -62,9 +62,16 @@ function countUpToEach(market: Market, items: Iterable<ItemId>, entries: readonl
   return sincePrevious.map((count) => (total += count));
 }
 
-/** Returns each entry's place on its waiting list, counted from 1. `entries` must be stored, and sorted by rank. */
+/** A page ends early once its places have needed this many waiting lists. Searching them takes up to a tenth of a second. */
+const searchedListsPerPage = 50_000;
+
+/**
+ * Returns the entries' places on their waiting lists, counted from 1. `entries` must be stored, and sorted by rank.
+ * The first always gets its place, but others may get none because of `searchedListsPerPage`.
+ */
 function placesOf(market: Market, entries: readonly EntryRow[]): ReadonlyMap<EntryRow, number> {
   const places = new Map<EntryRow, number>();
+  let searched = 0;
   for (const alike of Map.groupBy(entries, (entry) => contestedStocksOf(market, entry).join()).values()) {
     const listed = waitlistedItemsUsing(market, new Set(contestedStocksOf(market, alike[0] as EntryRow)));
     const rivals = new Set(
@@ -72,10 +79,12 @@ function placesOf(market: Market, entries: readonly EntryRow[]): ReadonlyMap<Ent
     );
     const counts = countUpToEach(market, rivals, alike);
     for (const [i, entry] of alike.entries()) {
-      // The entry's own list always counts, also if its item shares no stock or is not on sale.
+      // The entry's own list always counts, even if its item shares no stock or is not on sale.
       const [own = 0] = rivals.has(entry.item) ? [] : countUpToEach(market, [entry.item], [entry]);
       places.set(entry, own + (counts[i] as number));
     }
+    searched += listed.length;
+    if (searched >= searchedListsPerPage) break;
   }
   return places;
 }
@@ -88,15 +97,17 @@ export const entryView = record("an entry or its offer", {
   waiting: optional(1, record("an entry", { entry: entryRow, place: varint() })),
   offer: optional(2, holdRow),
 });
+type EntryView = CodecValue<typeof entryView>;
 
-function entriesWithPlaces(market: Market, entries: readonly EntryRow[]): CodecValue<typeof entryView>[] {
+function entriesWithPlaces(market: Market, entries: readonly EntryRow[]): QueryRows<EntryView> {
   const places = placesOf(market, entries);
-  return entries.map((entry) => ({
-    waiting: {
-      entry: { ...entry, name: itemWithId(market, entry.item).name },
-      place: places.get(entry) as number,
-    },
-  }));
+  const views: EntryView[] = [];
+  for (const entry of entries) {
+    const place = places.get(entry);
+    if (place === undefined) return Object.assign(views, { more: true });
+    views.push({ waiting: { entry: { ...entry, name: itemWithId(market, entry.item).name }, place } });
+  }
+  return views;
 }
 
 const entryQuery = query({

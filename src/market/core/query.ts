@@ -9,12 +9,15 @@ import {
 } from "../../lib/codec.ts";
 import type { Market } from "../state/market.ts";
 
+/** `more` is set if the query has stopped early, so that the caller must ask for the following rows. */
+export type QueryRows<Row> = readonly Row[] & { readonly more?: boolean };
+
 interface QueryBehaviour<Query, Row> {
   readonly row: Codec<Row>;
   /** The size at which a reply is cut off, if the usual page is too small for all rows. */
   readonly bytesMax?: number;
   /** Runs the query. The returned rows must fit into one reply. */
-  run(market: Market, query: Query): readonly Row[];
+  run(market: Market, query: Query): QueryRows<Row>;
 }
 
 export interface QueryKind<Query = { readonly kind: string }, Row = unknown>

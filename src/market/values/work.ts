@@ -65,8 +65,8 @@ export const workPerExtraStockSource = 2;
 export const locationsPerWorkUnit = 10;
 
 /**
- * Searching this many waiting lists counts as one unit of work. The estimate is low on purpose: it keeps the parts of a
- * batch short enough, and a higher one would refuse batches that can finish in time.
+ * Searching this many waiting lists counts as one unit of work. The estimate is below the real cost, so that a batch
+ * that can finish is accepted. It is still high enough to split the batch into short parts.
  */
 export const waitingListsPerWorkUnit = 20;
 

@@ -110,7 +110,8 @@ export function runQuery(
         schema.queries.find(({ name }) => name === query.kind),
         "a feature's query",
       );
-      return encodeRows(run(market, query), row.write, bytesMax);
+      const rows = run(market, query);
+      return { ...encodeRows(rows, row.write, bytesMax), ...(rows.more && { more: true }) };
     }
   }
 }

@@ -182,7 +182,8 @@ const routes: readonly Route<HoldLimits>[] = [
     },
   }),
   route("GET /waiting-list", {
-    summary: "List the entries of the waiting lists, oldest first.",
+    summary:
+      "List the entries of the waiting lists, oldest first. If many bundles share components, a page may have fewer entries than `limit` allows.",
     allow: { ...allowOperators("read", "checkout"), buyers: true },
     since: salesSince,
     query: {
