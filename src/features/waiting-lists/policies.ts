@@ -20,7 +20,7 @@ import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
 
 /** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
-function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
+export function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
   const lists = tableIndexOf(market, waitingListTable).byItem.size;
   if (side === "sell" || lists < waitingListsPerWorkUnit) return 0;
   const stocks = takenLines(market, lines).flatMap(({ item }) =>

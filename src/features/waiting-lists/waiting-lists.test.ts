@@ -265,6 +265,11 @@ test("the leader's and a batch's estimates of an order grow only with the waitin
     [7, 9, 5],
     [2, 4, 0],
   ]);
+  const joining = (item: number) => ({ kind: "join-waiting-list", item: byId(item), quantity: 1 });
+  assert.deepEqual(
+    [11, 2].map((item) => schema.workIn(shop.market, joining(item))),
+    [40, 0],
+  );
   assert.equal(estimateCommandWork(order(id(), "sell", named("item-1", 1)), shop.market), 5);
   assert.equal(
     estimateCommandWork(order(id(), "buy", named("item-1", 1), named("item-11", 1)), shop.market),
