@@ -92,8 +92,8 @@ export function commandsProposedWithTick(market: Market): readonly Command[] {
  * that depend on the market's state.
  */
 export function estimateCommandWork(command: AnyCommand, market?: Market): number {
-  const { work } = schema.kindOf(command);
-  return (typeof work === "number" ? work : work(command)) + (market ? schema.workIn(market, command) : 0);
+  const { work, workIn } = schema.kindOf(command);
+  return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
 }
 
 /** Formats a command for `log show`. */
