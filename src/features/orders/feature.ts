@@ -111,9 +111,7 @@ const orderCostEstimateQuery = query({
   fields: { orders: bytes },
   row: varint(),
   run: (market, { orders }) =>
-    decodeOrderRequests(orders).map((order) =>
-      Math.ceil(market.schema.workIn(market, { ...order, kind: "place" })),
-    ),
+    decodeOrderRequests(orders).map((order) => Math.ceil(estimateAllocationWork(market, order))),
 });
 
 export const orders = {

@@ -21,12 +21,7 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
-import {
-  singleItemWork,
-  unknownLinesWork,
-  waitingListsPerWorkUnit,
-  workPerTurn,
-} from "../../market/values/work.ts";
+import { singleItemWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
@@ -108,9 +103,8 @@ const joinCommand = command({
     writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, ticks);
   },
   work: unknownLinesWork,
-  // The reply's place searches the competing lists. Joining is never part of a batch, so each list counts in full.
-  workIn: (market, { item, quantity }) =>
-    waitingListsPerWorkUnit * estimateListWork(market, { lines: [{ item, quantity }] }),
+  // The reply's place searches the competing lists.
+  workIn: (market, { item, quantity }) => estimateListWork(market, { lines: [{ item, quantity }] }),
   replies: [entryReply],
   refusals: [...joinRefusals, ...termsRefusals, unknownItem, buyerLimit],
   changes: [waitingListJoined, waitingListLeft],

@@ -7,7 +7,6 @@ import type { WriteSet } from "../../market/core/write-set.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { stockRefusals } from "../../market/stock/stock-refusals.ts";
-import { waitingListsPerWorkUnit } from "../../market/values/work.ts";
 import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
@@ -19,16 +18,19 @@ import { removeEntry } from "./removal.ts";
 import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
 
-/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
+/** Searching fewer waiting lists than this is too quick to be worth an estimate. */
+const estimatedListsMin = 20;
+
+/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines, at one unit each. */
 export function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
   const lists = tableIndexOf(market, waitingListTable).byItem.size;
-  if (side === "sell" || lists < waitingListsPerWorkUnit) return 0;
+  if (side === "sell" || lists < estimatedListsMin) return 0;
   const stocks = takenLines(market, lines).flatMap(({ item }) =>
     stocksTakenPerUnit(item).map(({ id }) => id),
   );
   let bundles = 0;
   for (const id of new Set(stocks)) bundles += market.users.get(id)?.size ?? 0;
-  return Math.floor(Math.min(bundles, lists) / waitingListsPerWorkUnit);
+  return Math.min(bundles, lists);
 }
 
 /**

@@ -243,7 +243,7 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
   assert.deepEqual([...checked], ["pair 0"]);
 });
 
-test("the leader's and a batch's estimates of an order grow only with the waiting lists that it may have to search", () => {
+test("the waiting lists that an order may have to search count towards the size of a log entry, but not of a batch", () => {
   const { shop, id, join } = soldOutShop(latestRules);
   for (let item = 11; item <= 50; item++)
     shop.runOne({ kind: "edit-item", id: id(), item: byId(item), uses: usesOf([1]) });
@@ -262,17 +262,19 @@ test("the leader's and a batch's estimates of an order grow only with the waitin
   ]);
   for (let item = 11; item <= 50; item++) join(item, `fan ${item}`);
   assert.deepEqual(estimates(), [
-    [7, 9, 5],
-    [2, 4, 0],
+    [45, 47, 5],
+    [0, 2, 0],
   ]);
   const joining = (item: number) => ({ kind: "join-waiting-list", item: byId(item), quantity: 1 });
   assert.deepEqual(
-    [11, 2].map((item) => schema.workIn(shop.market, joining(item))),
+    [11, 2].map(
+      (item) => estimateCommandWork(joining(item), shop.market) - estimateCommandWork(joining(item)),
+    ),
     [40, 0],
   );
   assert.equal(estimateCommandWork(order(id(), "sell", named("item-1", 1)), shop.market), 5);
   assert.equal(
     estimateCommandWork(order(id(), "buy", named("item-1", 1), named("item-11", 1)), shop.market),
-    10,
+    48,
   );
 });

@@ -14,7 +14,6 @@ import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
 import { termDeclarations } from "../items/term-declarations.ts";
 import { buildRulesPerVersion, kernelRules, type RuleSet } from "../rules.ts";
-import type { MarketSchema } from "../state/market.ts";
 import type { Refused } from "../state/reply.ts";
 import {
   type AnyRefusal,
@@ -27,6 +26,7 @@ import {
   type StoredReply,
 } from "../state/reply.ts";
 import type { MarketState } from "../state/state.ts";
+import type { StateSchema } from "../state/state-schema.ts";
 import { itemsTable, sessionsTable } from "../tables/rows.ts";
 import { createRowHasher, type Table } from "../tables/table.ts";
 import { commandPosition, hash } from "../values/field-codecs.ts";
@@ -38,7 +38,7 @@ import { kernelCommands } from "./kernel-commands.ts";
 import { type AnyPolicyTable, type StockReleaseHandler, withPolicies } from "./policy.ts";
 import type { QueryKind } from "./query.ts";
 
-export interface Schema extends MarketSchema {
+export interface Schema extends StateSchema {
   readonly features: readonly Feature[];
   readonly commands: readonly CommandKind[];
   readonly queries: readonly QueryKind[];
@@ -264,7 +264,6 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
     queries,
     command: withActors(union("a command", byKind, commands)),
     kindOf: ({ kind }) => commandNamed(kind),
-    workIn: (market, command) => commandNamed(command.kind).workIn?.(market, command) ?? 0,
     bodyHash(command) {
       scratch.reset();
       body.write(scratch, command);

@@ -86,7 +86,7 @@ export interface Session {
 }
 
 export interface Market extends ItemTable<Item> {
-  readonly schema: MarketSchema;
+  readonly schema: StateSchema;
   /** The market's definition. It is undefined until the first command in the log has created the market. */
   definition: MarketDefinition | undefined;
   /**
@@ -124,13 +124,8 @@ export interface Market extends ItemTable<Item> {
   readonly hints: Map<object, unknown>;
 }
 
-export interface MarketSchema extends StateSchema {
-  /** The part of a command's processing cost that depends on the market's state, including that of its policies. */
-  workIn(market: Market, command: { readonly kind: string }): number;
-}
-
 /** Creates the state that a market has before its first command. */
-export function createMarket(schema: MarketSchema): Market {
+export function createMarket(schema: StateSchema): Market {
   return {
     schema,
     definition: undefined,

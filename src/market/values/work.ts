@@ -64,12 +64,6 @@ export const workPerExtraStockSource = 2;
 /** Searching this many of an item's locations costs one unit of work (about a microsecond). */
 export const locationsPerWorkUnit = 10;
 
-/**
- * Searching this many waiting lists counts as one unit of work. The estimate is below the real cost, so that a batch
- * that can finish is accepted. It is still high enough to split the batch into short parts.
- */
-export const waitingListsPerWorkUnit = 20;
-
 export function orderWork(order: {
   readonly lines: readonly unknown[];
   readonly adjustments?: readonly unknown[];

@@ -19,8 +19,8 @@ import { identifyRequest } from "../../../http/writes/request-identity.ts";
 const integerCodec = varint();
 
 /**
- * Increases each order's estimated processing cost to account for bundle components, stock locations and waiting lists.
- * Resolves to an error if the batch must be refused.
+ * Increases each order's estimated processing cost to account for bundle components and stock locations. Resolves to an
+ * error if the batch must be refused.
  */
 export async function addStockCostEstimates(
   context: ChangeContext,
@@ -62,7 +62,7 @@ export async function addStockCostEstimates(
 function batchTooCostlyProblem(fitting: number): Problem {
   return problem(
     "too-large",
-    `This batch would take too long to process, because it involves too many items, locations or waiting lists. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
+    `This batch would take too long to process, because it involves too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
   );
 }
 
