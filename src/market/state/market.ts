@@ -48,8 +48,19 @@ export function resolveItem(market: Market, reference: ItemReference): Item | un
 /**
  * The mutable state of an item. Only code that decides commands sees it; other code gets an immutable row. Only
  * ledger.ts changes its units.
+ *
+ * It is a class because declared fields begin as `undefined`, so V8 lets them take any number. With an object literal,
+ * the first number that is not a small integer would change the layout of all items. The next pass over them would then
+ * block the replica for half a second per 100,000 items.
  */
-export interface Item extends NamedItem {
+export class Item implements NamedItem {
+  readonly id: ItemId;
+  name: string;
+  title: string | undefined;
+  topic: string | undefined;
+  sku: string | undefined;
+  terms: NamedItem["terms"];
+  links: NamedItem["links"];
   priceMinor: number;
   readonly quantity: number;
   readonly held: number;
@@ -73,6 +84,30 @@ export interface Item extends NamedItem {
   inTransaction: boolean;
   /** Scratch space: the total quantity of this item in the current order. It is 0 between orders. */
   requested: number;
+
+  constructor(row: ItemRow) {
+    this.id = row.id;
+    this.name = row.name;
+    this.title = row.title;
+    this.topic = row.topic;
+    this.sku = row.sku;
+    this.terms = row.terms;
+    this.links = row.links;
+    this.places = row.places;
+    this.priceMinor = row.priceMinor;
+    this.quantity = row.quantity;
+    this.held = row.held ?? 0;
+    this.volume = row.volume;
+    this.sellVolume = row.sellVolume;
+    this.supplied = row.supplied;
+    this.writtenOff = row.writtenOff;
+    this.committed = row.committed;
+    this.changed = row.changed;
+    this.row = row;
+    this.hashStale = false;
+    this.inTransaction = false;
+    this.requested = 0;
+  }
 }
 
 export interface Session {
@@ -195,30 +230,7 @@ export function isBootstrapped({ definition, items }: BootstrapProgress): boolea
  * state hash already.
  */
 export function insertItem(market: Market, row: ItemRow): Item {
-  const item: Item = {
-    id: row.id,
-    name: row.name,
-    title: row.title,
-    topic: row.topic,
-    sku: row.sku,
-    terms: row.terms,
-    links: row.links,
-    places: row.places,
-    priceMinor: row.priceMinor,
-    quantity: row.quantity,
-    held: row.held ?? 0,
-    volume: row.volume,
-    sellVolume: row.sellVolume,
-    supplied: row.supplied,
-    writtenOff: row.writtenOff,
-    committed: row.committed,
-    changed: row.changed,
-    row,
-    hash: undefined,
-    hashStale: false,
-    inTransaction: false,
-    requested: 0,
-  };
+  const item = new Item(row);
   addToItemTable(market, item);
   return item;
 }

@@ -45,7 +45,8 @@ export function moveUnits(
   const { id } = item;
   const quantity = netChangeOf("free", from, to, units);
   const held = netChangeOf("held", from, to, units);
-  const supplied = -netChangeOf("supply", from, to, units);
+  // The accounts are swapped, because negating the result could give -0, which V8 does not store as a small integer.
+  const supplied = netChangeOf("supply", to, from, units);
   const place =
     location === defaultLocation
       ? undefined
