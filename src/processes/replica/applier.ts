@@ -31,6 +31,12 @@ import type { ProposedEntry } from "./proposals.ts";
  */
 const compactEveryEntries = 64;
 
+/**
+ * A command's cost may depend on the market's state, such as its waiting lists, so the measured time counts too. At this
+ * rate, the applier yields after 20 ms, however low the estimates are.
+ */
+const workPerMeasuredMs = 125;
+
 /** The outcome of applying one entry. */
 export interface AppliedEntry {
   readonly index: LogIndex;
@@ -221,6 +227,7 @@ export class Applier {
       });
       return work;
     }
+    const startedMs = performance.now();
     let result: ApplyResult<Reply>;
     try {
       result = apply(market, batch, known);
@@ -240,7 +247,8 @@ export class Applier {
       items,
       journal: result.rows.journal,
     });
-    return Math.max(work, workPerExtraStockSource * movements.length);
+    const measuredWork = workPerMeasuredMs * (performance.now() - startedMs);
+    return Math.max(work, workPerExtraStockSource * movements.length, measuredWork);
   }
 
   #compactLogIfDue(): void {
