@@ -4,7 +4,7 @@ import { orderNumber } from "../../lib/units.ts";
 import { createFilledDatabase, Scratch } from "./scratch.test-support.ts";
 import { type ReadThread, StoreThread } from "./store-thread.ts";
 
-test("the first read for applying an entry does not wait for its own thread to start", async (t) => {
+test("reads for applying entries get their own thread once the shared one is busy, and do not wait for its start", async (t) => {
   const scratch = new Scratch();
   scratch.begin();
   t.after(() => scratch.end());
@@ -15,6 +15,10 @@ test("the first read for applying an entry does not wait for its own thread to s
   const expected = await store.order(orderNumber(0));
   assert.ok(expected !== undefined);
   const shared = calls.mock.calls.at(-1)?.this;
+  assert.deepEqual(await store.ordersNumbered([orderNumber(0)]), [expected]);
+  assert.ok(calls.mock.calls.every((each) => each.this === shared));
+
+  void store.order(orderNumber(0));
   const newThread = Promise.withResolvers<void>();
   const answered: string[] = [];
   calls.mock.mockImplementation(async function (this: ReadThread, ...args: Parameters<typeof call>) {

@@ -79,6 +79,10 @@ export class StoreThread<Calls extends CallableFunctions<Calls>> {
     });
   }
 
+  get isIdle(): boolean {
+    return this.#pending.size === 0;
+  }
+
   call<Name extends keyof Calls & string>(
     name: Name,
     ...args: Parameters<Calls[Name]>
