@@ -26,20 +26,39 @@ export interface RunOutcome {
 const totalProcessorSeconds = ({ userSeconds, systemSeconds }: ProcessorTime): number =>
   userSeconds + systemSeconds;
 
-/** Answering for its metrics is charged to the market, so it is asked rarely. */
 const storedPollMs = 400;
 /** A system is quiet once it uses less than `busySeconds` of processor time in one window. */
 const quiet = { windowMs: 100, busySeconds: 0.025, windowsMax: 30 } as const;
 
-/** Waits for the work that a server has deferred, which would otherwise slow down the next system's turn. */
-async function finishDeferredWork(server: Server, pids: readonly number[]): Promise<void> {
-  if (server.market !== undefined)
-    await eventually("all databases to be complete", () => sleep(storedPollMs, server).then(isStored));
+/** Resolves to false if the processes stay busy. */
+async function waitUntilQuiet(pids: readonly number[]): Promise<boolean> {
   for (let i = 0; i < quiet.windowsMax; i++) {
     const before = processorSeconds(pids);
     await sleep(quiet.windowMs);
-    if (processorSeconds(pids) - before < quiet.busySeconds) return;
+    if (processorSeconds(pids) - before < quiet.busySeconds) return true;
   }
+  return false;
+}
+
+/**
+ * Waits for the work that a server has deferred, which would otherwise slow down the next system's turn. Resolves to its
+ * processor seconds. A market's metrics tell when it has finished, but answering for them is not part of the load. That
+ * time is left out if the market was quiet, and so was doing nothing else.
+ */
+async function finishDeferredWork(server: Server, pids: readonly number[]): Promise<number> {
+  const atStart = processorSeconds(pids);
+  let metricsSeconds = 0;
+  if (server.market !== undefined)
+    await eventually("all databases to be complete", async () => {
+      await sleep(storedPollMs - quiet.windowMs);
+      const isQuiet = await waitUntilQuiet(pids);
+      const before = processorSeconds(pids);
+      const isComplete = await isStored(server);
+      if (isQuiet) metricsSeconds += processorSeconds(pids) - before;
+      return isComplete;
+    });
+  await waitUntilQuiet(pids);
+  return Math.max(0, processorSeconds(pids) - atStart - metricsSeconds);
 }
 
 /**
@@ -55,8 +74,8 @@ async function measureWithDeferredWork(
   const atStart = processorSeconds(pids);
   const measured = await work.measure(server, seconds);
   const atEnd = processorSeconds(pids);
-  await finishDeferredWork(server, pids);
-  const deferredShare = atEnd > atStart ? Math.max(0, processorSeconds(pids) - atEnd) / (atEnd - atStart) : 0;
+  const deferred = await finishDeferredWork(server, pids);
+  const deferredShare = atEnd > atStart ? deferred / (atEnd - atStart) : 0;
   const deferredSeconds = work.isLight ? 0 : deferredShare * measured.seconds;
   return { ...measured, seconds: measured.seconds + deferredSeconds, deferredSeconds };
 }
