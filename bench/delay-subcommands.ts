@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ProcessRow } from "../lab/harness/market.ts";
 import {
@@ -12,7 +11,8 @@ import {
   environmentWithoutBazaarSettings,
 } from "../lab/harness/processes.ts";
 import { eventually } from "../lab/harness/wait.ts";
-import { clusterJson, replicasOf } from "../src/processes/supervisor/data-directory/cluster-file.ts";
+import { replicasOf } from "../src/processes/supervisor/data-directory/cluster-file.ts";
+import { readClusterFile } from "../src/processes/supervisor/data-directory/data-directory.ts";
 import { type DelayCase, delayCase } from "./delay-case.ts";
 import { loneItem, type Shop, table } from "./delay-shop.ts";
 
@@ -144,10 +144,12 @@ export const subcommandCases: readonly DelayCase[] = [
   delayCase("member", "add, then remove the leader", async (shop) => async () => {
     await shop.run("member", "add");
     // A slow addition goes on after its reply, and the supervisor refuses a removal until it has recorded the end.
-    const hasJoined = (): boolean =>
-      replicasOf(JSON.parse(readFileSync(join(shop.market.data, clusterJson), "utf8"))).every(
-        ({ standing }) => standing === "member",
+    const hasJoined = (): boolean => {
+      const parsed = readClusterFile(shop.market.data);
+      return (
+        parsed?.kind === "valid" && replicasOf(parsed.file).every(({ standing }) => standing === "member")
       );
+    };
     await eventually("the new replica to be a member", hasJoined, 300_000);
     await shop.market.untilHealthy(300_000);
     await shop.run("member", "remove", await shop.market.leader());

@@ -36,6 +36,7 @@ import {
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { eraseFromJournalRow, erasuresIn, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import type { QueryRows } from "../../../market/core/query.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
 import { lookUpByCleanName, lookUpItem } from "../../../market/items/item-table.ts";
 import {
@@ -187,11 +188,11 @@ export class FakeMarket {
     at = this.position,
   ): { readonly rows: Uint8Array; readonly more: boolean; readonly next?: number } {
     const writer = new ByteWriter();
-    const write = <Row>(found: readonly Row[], writeRow: (writer: ByteWriter, row: Row) => void) => {
+    const write = <Row>(found: QueryRows<Row>, writeRow: (writer: ByteWriter, row: Row) => void) => {
       const page = found.slice(0, this.rowsMax);
       writer.varint(page.length);
       for (const row of page) writeRow(writer, row);
-      return { rows: writer.finish(), more: page.length < found.length };
+      return { rows: writer.finish(), more: found.more === true || page.length < found.length };
     };
     if (isItemQuery(query)) {
       const found = queryItems(() => this.#market, itemRow, query);
