@@ -18,19 +18,22 @@ import { removeEntry } from "./removal.ts";
 import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
 
-/** Searching fewer waiting lists than this is too quick to be worth an estimate. */
-const estimatedListsMin = 20;
+/**
+ * Searching this many waiting lists counts as one unit of work. That is enough to keep log entries short. With the real
+ * cost, a batch's orders could fill the leader's queue, because front-ends send them without knowing of the lists.
+ */
+const listsPerWorkUnit = 20;
 
-/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines, at one unit each. */
+/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
 export function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
   const lists = tableIndexOf(market, waitingListTable).byItem.size;
-  if (side === "sell" || lists < estimatedListsMin) return 0;
+  if (side === "sell" || lists < listsPerWorkUnit) return 0;
   const stocks = takenLines(market, lines).flatMap(({ item }) =>
     stocksTakenPerUnit(item).map(({ id }) => id),
   );
   let bundles = 0;
   for (const id of new Set(stocks)) bundles += market.users.get(id)?.size ?? 0;
-  return Math.min(bundles, lists);
+  return Math.floor(Math.min(bundles, lists) / listsPerWorkUnit);
 }
 
 /**

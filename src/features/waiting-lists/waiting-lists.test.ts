@@ -262,7 +262,7 @@ test("the waiting lists that an order may have to search count towards the size 
   ]);
   for (let item = 11; item <= 50; item++) join(item, `fan ${item}`);
   assert.deepEqual(estimates(), [
-    [45, 47, 5],
+    [7, 9, 5],
     [0, 2, 0],
   ]);
   const joining = (item: number) => ({ kind: "join-waiting-list", item: byId(item), quantity: 1 });
@@ -270,11 +270,11 @@ test("the waiting lists that an order may have to search count towards the size 
     [11, 2].map(
       (item) => estimateCommandWork(joining(item), shop.market) - estimateCommandWork(joining(item)),
     ),
-    [40, 0],
+    [2, 0],
   );
   assert.equal(estimateCommandWork(order(id(), "sell", named("item-1", 1)), shop.market), 5);
   assert.equal(
     estimateCommandWork(order(id(), "buy", named("item-1", 1), named("item-11", 1)), shop.market),
-    48,
+    10,
   );
 });

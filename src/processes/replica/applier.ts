@@ -33,7 +33,7 @@ const compactEveryEntries = 64;
 
 /**
  * A command's cost may depend on the market's state, such as its waiting lists, so the measured time counts too. At this
- * rate, the applier yields after 20 ms, however low the estimates are.
+ * rate, the applier yields before the next entry once it has worked for 20 ms.
  */
 const workPerMeasuredMs = 125;
 
