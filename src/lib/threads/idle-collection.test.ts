@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { longTest } from "../depth.test-support.ts";
 
 /** Runs twelve periods in a process that has made 90 MiB of old objects, and keeps some of them. */
-async function afterPeriods({ keptShare = 0, busyEvery = Infinity, utilization = 0, inWorker = false }) {
+async function afterPeriods({ keptShare = 0, busyEvery = Infinity }) {
   const program = `
     import { runInNewContext } from "node:vm";
     import { setTimeout } from "node:timers/promises";
@@ -15,17 +15,14 @@ async function afterPeriods({ keptShare = 0, busyEvery = Infinity, utilization =
     await setTimeout(1);
     let periods = 0;
     // The real utilization would depend on the other programs of the machine.
-    performance.eventLoopUtilization = (since) => ({ utilization: since && ++periods % ${busyEvery} === 0 ? 1 : ${utilization} });
+    performance.eventLoopUtilization = (since) => ({ utilization: since && ++periods % ${busyEvery} === 0 ? 1 : 0 });
     collectWhenIdle(10);
     while (periods < 12) await setTimeout(10);
     // Only the collection that stops the thread exposes this function.
     const isStopped = runInNewContext("typeof gc") === "function";
     console.log(JSON.stringify({ isStopped, isSmall: getHeapStatistics().total_physical_size < 2 ** 25 }));`;
-  const main = inWorker
-    ? `import { Worker } from "node:worker_threads"; new Worker(${JSON.stringify(program)}, { eval: true });`
-    : program;
   const flags = ["--no-memory-reducer", "--max-semi-space-size=16", "--input-type=module"];
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, "--eval", main]);
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [...flags, "--eval", program]);
   assert.equal(stderr, "");
   return JSON.parse(stdout);
 }
@@ -41,10 +38,4 @@ longTest("a thread is not stopped in short lulls, or if it has many live objects
 
 longTest("a thread is not stopped if work arrives right after its incremental collection", async () => {
   assert.equal((await afterPeriods({ busyEvery: 5 })).isStopped, false);
-});
-
-longTest("light work counts as idleness in a main thread, but not in a worker", async () => {
-  assert.equal((await afterPeriods({ utilization: 0.03 })).isStopped, true);
-  assert.equal((await afterPeriods({ utilization: 0.03, inWorker: true })).isStopped, false);
-  assert.equal((await afterPeriods({ inWorker: true })).isStopped, true);
 });

@@ -10,16 +10,12 @@
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { measureMemory, runInNewContext } from "node:vm";
-import { isMainThread } from "node:worker_threads";
 import { withoutWarnings } from "./without-warnings.ts";
 
 const mebibyte = 2 ** 20;
 
-/**
- * A thread is idle if it has worked for less than this share of a period, `idlePeriodsMin` times in a row. Workers have
- * no heartbeats to answer, and the store's writer needs only 5 % for a thousand orders a second.
- */
-const idleUtilizationMax = isMainThread ? 0.05 : 0.01;
+/** A thread is idle if it has worked for less than this share of a period, `idlePeriodsMin` times in a row. */
+const idleUtilizationMax = 0.05;
 const idlePeriodsMin = 5;
 /** Each thread picks a random period, so that the replicas do not pause together. */
 const periodMs = { min: 9_000, spread: 700 } as const;
