@@ -17,6 +17,7 @@ import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { eventually } from "../lab/harness/wait.ts";
+import { requireCurrentBundles } from "./current-bundles.ts";
 import type { DelayCase } from "./delay-case.ts";
 import { growingCases, routeCases } from "./delay-routes.ts";
 import { loneItem, Shop, token } from "./delay-shop.ts";
@@ -34,6 +35,7 @@ const cases = [...routeCases, ...subcommandCases, ...growingCases].filter((each)
   new RegExp(values.only).test(nameOf(each)),
 );
 assert.ok(cases.length > 0, `No case matches --only ${values.only}.`);
+await requireCurrentBundles();
 
 const receiver = createServer((request, response) => {
   const isRefused = request.url === "/picky" && /[02468]$/.test(`${request.headers["webhook-id"]}`);

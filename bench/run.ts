@@ -14,6 +14,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { installMissingTools } from "../scripts/debian-tools.ts";
+import { requireCurrentBundles } from "./current-bundles.ts";
 import { exitWithError } from "./exit-with-error.ts";
 import { allRows, headline } from "./headline.ts";
 import { buildComparisons, headlineTable } from "./headline-table.ts";
@@ -74,6 +75,7 @@ const chosenGroups = selectBenchmarks(
 );
 const installedPackages = installMissingTools(databaseTools);
 if (installedPackages.length > 0) console.error(`installed ${installedPackages.join(", ")}`);
+await requireCurrentBundles();
 await requireWrk().catch((error: Error) => exitWithError(error.message));
 
 /** Returns the checked-out commit, or "unknown" if git is missing or this directory is not a repository. */

@@ -13,6 +13,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { requireCurrentBundles } from "../current-bundles.ts";
 import { exitWithError } from "../exit-with-error.ts";
 import { TemporaryDirectory } from "../temporary-directory.ts";
 import { jobs } from "./jobs.ts";
@@ -33,6 +34,7 @@ const { values, positionals } = parseArgs({
     json: { type: "string" },
   },
 });
+await requireCurrentBundles();
 
 function parseCount(flag: string, text: string, step = 1): number {
   const count = Number(text);
