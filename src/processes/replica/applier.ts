@@ -210,7 +210,7 @@ export class Applier {
 
   /**
    * Applies one log entry, and returns an estimate of what that cost. The estimate includes stock movements that the
-   * commands do not list, such as those of a bundle's components.
+   * commands do not list, such as those of a bundle's components. It rises if the entry took unexpectedly long.
    */
   #applyEntry({ index, term, batch, proposed, work }: DecodedEntry, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#owner;
