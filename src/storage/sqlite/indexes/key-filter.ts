@@ -2,9 +2,9 @@
  * Detects that an idempotency key is new without reading the database. Almost every key is new, and a query to the
  * reader thread costs more than processing the order.
  *
- * This is a Bloom filter that keeps all bits of a key in one 64-bit block (Putze et al., 2007). Keys are hashes
+ * This is a Bloom filter that keeps all bits of a key in one 256-bit block (Putze et al., 2007). Keys are hashes
  * already, so their words choose the block and the bits. When the filter is full, another of four times the size is
- * added (Almeida et al., 2007). A key takes 4 bytes, and about one new key in a thousand is a false positive. The
+ * added (Almeida et al., 2007). A key takes 4 bytes, and a full filter mistakes about one new key in 30,000. The
  * largest filter holds 17 million keys. Beyond that, memory stays at 85 MiB, and false positives become more frequent.
  */
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -15,11 +15,23 @@ import type { Hash128 } from "../../../lib/hash128.ts";
  */
 const filterSizesInWords = { first: 2 ** 18, most: 2 ** 24 } as const;
 
+const wordsPerBlock = 8;
+
+/** The index of the first word of the key's block. */
+const blockOf = (filter: Int32Array, key: Hash128): number => key[0] & (filter.length - wordsPerBlock);
+
 /**
- * Returns a bit mask with up to three bits set. Their positions are three 5-bit fields of the hash word. The fields
- * need not be extracted, because `<<` uses only the lowest five bits of its right operand.
+ * Returns the bit that a key sets in one word of its block. The key's bytes 4 to 11 each choose one. They need no
+ * masking, because shifts use only the lowest five bits of their right operand.
  */
-const bloomMask = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
+const bitOf = (key: Hash128, word: number): number => 1 << ((word < 4 ? key[1] : key[2]) >>> (8 * word));
+
+function hasAllBits(filter: Int32Array, key: Hash128): boolean {
+  const block = blockOf(filter, key);
+  for (let word = 0; word < wordsPerBlock; word++)
+    if (((filter[block + word] as number) & bitOf(key, word)) === 0) return false;
+  return true;
+}
 
 export class KeyBloomFilter {
   readonly #filters: Int32Array[] = [];
@@ -28,11 +40,7 @@ export class KeyBloomFilter {
 
   /** False only if the key was never added. */
   mayHave(key: Hash128): boolean {
-    const [low, high] = [bloomMask(key[1]), bloomMask(key[2])];
-    for (const filter of this.#filters) {
-      const at = key[0] & (filter.length - 2);
-      if (((filter[at] as number) & low) === low && ((filter[at + 1] as number) & high) === high) return true;
-    }
+    for (const filter of this.#filters) if (hasAllBits(filter, key)) return true;
     return false;
   }
 
@@ -45,8 +53,8 @@ export class KeyBloomFilter {
       this.#remainingCapacity = filter.length;
     }
     this.#remainingCapacity--;
-    const at = key[0] & (filter.length - 2);
-    filter[at] = (filter[at] as number) | bloomMask(key[1]);
-    filter[at + 1] = (filter[at + 1] as number) | bloomMask(key[2]);
+    const block = blockOf(filter, key);
+    for (let word = 0; word < wordsPerBlock; word++)
+      filter[block + word] = (filter[block + word] as number) | bitOf(key, word);
   }
 }

@@ -20,7 +20,7 @@ test("a Bloom filter that has grown has no false negatives and few false positiv
     mistaken += Number(filter.mayHave(nthKey(count + n)));
   }
   assert.equal(known, count);
-  assert.ok(mistaken < count / 500, `${mistaken}`);
+  assert.ok(mistaken < count / 10_000, `${mistaken}`);
 });
 
 test("the in-memory filter of idempotency keys never reports a key as absent until all stored keys have been loaded", async () => {
