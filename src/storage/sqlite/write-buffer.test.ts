@@ -6,10 +6,14 @@ import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { isAboutHold } from "./tables/binary-columns.ts";
+import { changedRowsOf, type SealedGroup } from "./tables/entry-group.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 const entryCount = 50;
 const itemsPerEntry = 1_000;
+
+const countRows = (group: SealedGroup) =>
+  group.tables.flatMap((changes) => [...changedRowsOf(group, changes)]).length;
 
 /** The rows of a log entry that only writes 1,000 items, with ids starting at `firstId`. */
 function entryWithItems(firstId: number): RowChanges {
@@ -28,7 +32,7 @@ function countItemsInFirstTransaction(firstIdOf: (index: number) => number): num
   const tail = new WriteBuffer();
   for (let index = 1; index <= entryCount; index++)
     tail.add(logIndex(index), term(1), entryWithItems(firstIdOf(index)));
-  return changedItems(tail.sealOldest()).length;
+  return countRows(tail.sealOldest());
 }
 
 test("an item that changes several times counts only once towards the limit on items per SQLite transaction", () => {
@@ -59,5 +63,5 @@ for (const [what, hasHolds, expected] of [
       .map((row) => ({ ...row, entries: Array(itemsPerEntry).fill(row.entries[0]) }));
     for (let index = 1; index <= 10; index++)
       buffer.add(logIndex(index), term(1), { ...entryWithItems(index * itemsPerEntry), journal: parts });
-    assert.equal(changedItems(buffer.sealOldest()).length, expected);
+    assert.equal(countRows(buffer.sealOldest()), expected);
   });

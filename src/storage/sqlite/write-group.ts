@@ -46,15 +46,26 @@ export function groupWriter(
     "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
   );
   const erase = customerEraser(database);
-  return database.transaction((group: SealedGroup) => {
-    if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
-    search.step();
-    for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
-      const order = orderRow.read(orders);
+  // The long loops have their own functions. V8 would otherwise compile the whole transaction with them, and again
+  // whenever a group's objects arrive in another layout.
+  function addOrders(encoded: ByteReader): void {
+    while (encoded.remaining > 0) {
+      const order = orderRow.read(encoded);
       tables.orders.add(order);
       revenue.add(order);
       search.addOrder(order);
     }
+  }
+  function addAnswers(encoded: ByteReader): void {
+    while (encoded.remaining > 0) {
+      const answer = schema.answer.read(encoded);
+      (answer.id.kind === "key" ? tables.answers : sessionAnswers).add(answer);
+    }
+  }
+  return database.transaction((group: SealedGroup) => {
+    if (group.state.counters.rules >= allocationsSince) indexes.upgradeFile("keyRuns");
+    search.step();
+    addOrders(new ByteReader(group.orders));
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     tables.cancellations.end();
@@ -69,10 +80,7 @@ export function groupWriter(
       writer.put(changedRowsOf(group, changes));
     }
     for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
-    for (let answers = new ByteReader(group.answers); answers.remaining > 0; ) {
-      const answer = schema.answer.read(answers);
-      (answer.id.kind === "key" ? tables.answers : sessionAnswers).add(answer);
-    }
+    addAnswers(new ByteReader(group.answers));
     tables.answers.end();
     sessionAnswers.end();
     writeState(group.state);

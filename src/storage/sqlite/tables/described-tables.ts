@@ -161,9 +161,9 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     ),
     /**
      * The primary keys of the written rows that lack this field. Their old values must be deleted from the field's side
-     * table.
+     * table. Most side tables are empty, and need no such list.
      */
-    absent: [] as KeyPart[],
+    absent: undefined as KeyPart[] | undefined,
   }));
   const [first, second] = key.map(quoteIdentifier);
   const deleteWhere = `DELETE FROM ${quoteIdentifier(table.name)} WHERE ${first}`;
@@ -172,19 +172,19 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
     second === undefined ? undefined : database.prepare(`${deleteWhere} = +? AND ${second} = +?`);
   return {
     put(rows) {
+      for (const other of others) other.absent = other.anyRow.get() === undefined ? undefined : [];
       for (const row of rows) {
         main.add(columns.map((column) => columnValue(column, row)));
         const [id] = keyOf(table, row);
         for (const { column, values, absent } of others) {
           const value = columnValue(column, row);
-          if (value === null) absent.push(id);
+          if (value === null) absent?.push(id);
           else values.add([id, value]);
         }
       }
       main.end();
-      for (const { values, anyRow, remove, absent } of others) {
-        if (absent.length > 0 && anyRow.get() !== undefined) remove.run(JSON.stringify(absent));
-        absent.length = 0;
+      for (const { values, remove, absent } of others) {
+        if (absent?.length) remove.run(JSON.stringify(absent.splice(0)));
         values.end();
       }
     },

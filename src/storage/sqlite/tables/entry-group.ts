@@ -16,6 +16,7 @@ import { firstIndexWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
+import { type ColumnarRecords, fromColumns, toColumns } from "../../../lib/threads/columnar.ts";
 import type { LogIndex, OrderNumber, Position, SessionId, Term } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn } from "../../../market/changes/erased-rows.ts";
@@ -52,6 +53,11 @@ interface SequenceRange {
   last: number;
 }
 
+interface SealedChanges extends Omit<TableChanges, "rows"> {
+  /** The rows of a table with its own `storage` are offsets in the group's `rowBytes`. */
+  readonly rows: ColumnarRecords | readonly number[];
+}
+
 /**
  * The combined changes of a finished group of log entries, which the writer thread stores in one transaction. `state`
  * is the state after the group's last entry.
@@ -67,8 +73,7 @@ export interface SealedGroup {
   readonly hasErasure: boolean;
   /** The new stored replies, encoded one after another with `schema.answer`. */
   readonly answers: Uint8Array;
-  /** The rows of a table with its own `storage` are offsets in `rowBytes` too. */
-  readonly tables: readonly TableChanges[];
+  readonly tables: readonly SealedChanges[];
   /**
    * Stored replies that an earlier group wrote to the database, and that must now be deleted. They are given as ranges
    * of request sequence numbers.
@@ -82,9 +87,16 @@ export const journalOf = ({ journal, rowBytes }: SealedGroup): JournalRow[] =>
   );
 
 /** Yields the rows of one of the group's `tables`. */
-export function* changedRowsOf({ rowBytes }: SealedGroup, { table, rows }: TableChanges): Iterable<unknown> {
+export function* changedRowsOf({ rowBytes }: SealedGroup, { table, rows }: SealedChanges): Iterable<unknown> {
   const codec = schema.tableNamed(table).row;
-  for (const row of rows) yield typeof row === "number" ? codec.read(new ByteReader(rowBytes, row)) : row;
+  if ("columns" in rows) yield* fromColumns(rows);
+  else for (const offset of rows) yield codec.read(new ByteReader(rowBytes, offset));
+}
+
+function sealChanges({ table, removed, rows }: TableChanges): SealedChanges {
+  return schema.tableNamed(table).storage
+    ? { table, removed, rows: rows.map((row) => (row as EncodedRow).offset) }
+    : { table, removed, rows: toColumns(rows as readonly object[]) };
 }
 
 /** Stands in for a row that is kept encoded. */
@@ -288,13 +300,7 @@ export class EntryGroup {
       journal: this.#journal,
       rowBytes: this.#rowBytes.peek(),
       answers: this.#answerBytes.peek(),
-      tables: this.#tableChanges
-        .list()
-        .map((changes) =>
-          schema.tableNamed(changes.table).storage
-            ? { ...changes, rows: changes.rows.map((row) => (row as EncodedRow).offset) }
-            : changes,
-        ),
+      tables: this.#tableChanges.list().map(sealChanges),
       hasErasure: this.#hasErasure,
       forgotten: this.#repliesToDelete,
     };
