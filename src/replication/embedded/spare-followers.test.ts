@@ -43,7 +43,7 @@ function setUpLeader(t: TestContext, count: number) {
 
 test("the leader sends entries immediately to whichever follower is faster, and in delayed batches to the slower one", (t) => {
   const { append, accept, pass } = setUpLeader(t, 2);
-  assert.deepEqual([append(2), append(3), pass(8)], ["1:2", "1:3", "2:2 2:3"]);
+  assert.deepEqual([append(2), append(3), pass(20)], ["1:2", "1:3", "2:2 2:3"]);
   accept(2, 3);
   assert.equal(append(4), "1:4 2:4");
   assert.equal(append(5), "2:5");
@@ -53,7 +53,7 @@ test("the leader never delays a heartbeat to a slow follower, nor the first entr
   const { append, pass } = setUpLeader(t, 2);
   assert.deepEqual([append(2), append(undefined, 2)], ["1:2", "1:round 2:2 2:round"]);
   assert.equal(append(3, 3), "1:3 2:3");
-  pass(8);
+  pass(20);
   assert.equal(append(4, 3), "1:4 2:4");
 });
 

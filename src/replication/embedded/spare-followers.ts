@@ -11,7 +11,7 @@ import type { ReplicaId } from "../../lib/units.ts";
 import type { Message } from "../raft/message.ts";
 import { countsTowardMajority, type Progress } from "../raft/progress.ts";
 
-const batchIntervalMs = 8;
+const batchIntervalMs = 20;
 
 interface FollowerState {
   held: Message[];
