@@ -77,7 +77,7 @@ export class Item implements NamedItem {
    * The hash that this item contributes to the market's state hash. It is left undefined until it is needed, and is
    * then computed from `row`. That saves work, because most items never change.
    */
-  hash: Hash128 | undefined;
+  hash: Mutable<Hash128> | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
   /** Whether the current transaction already lists this item as changed. */

@@ -102,7 +102,7 @@ export function beginTransaction(market: Market, at: number, stored: StoredRows)
 /** Record that the current command changed `item`. */
 export function recordItemChange(transaction: Transaction, item: Item): void {
   item.changed = transaction.market.position;
-  item.hash ??= itemsTable.hash(present(item.row, "the row of an unchanged item"));
+  item.hash ??= [...itemsTable.hash(present(item.row, "the row of an unchanged item"))];
   item.row = undefined;
   if (!item.hashStale) {
     item.hashStale = true;
@@ -298,9 +298,12 @@ function updateStateHash(transaction: Transaction): void {
   for (; transaction.journalHashed < transaction.journal.length; transaction.journalHashed++)
     addHistory(market, schema.journalHash(transaction.journal[transaction.journalHashed] as JournalRow));
   for (const item of transaction.unhashed) {
-    stateHash.subtract(present(item.hash, "the hash of a changed item"));
-    item.hash = itemsTable.hash(itemRow(item));
-    stateHash.add(item.hash);
+    const kept = present(item.hash, "the hash of a changed item");
+    const hash = itemsTable.hash(itemRow(item));
+    stateHash.subtract(kept);
+    stateHash.add(hash);
+    // A new array for each change would live long enough to burden the garbage collector.
+    for (let word = 0; word < hash.length; word++) kept[word] = hash[word] as number;
     item.hashStale = false;
   }
   transaction.unhashed.length = 0;

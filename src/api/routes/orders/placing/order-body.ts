@@ -29,6 +29,7 @@ import { adjustmentsField, metadataField } from "../fields/detail-fields.ts";
 const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
 
 const priceLimitFieldNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
+const allPriceLimitFieldNames = Object.values(priceLimitFieldNames);
 
 const itemFields = {
   name: optional(text),
@@ -117,7 +118,7 @@ export function readLines(
     return invalid(
       'an order can have either "lines" or a single item with its quantity, not both; leave one of them out',
     );
-  const limit = Object.values(priceLimitFieldNames).find((name) => body[name] !== undefined);
+  const limit = allPriceLimitFieldNames.find((name) => body[name] !== undefined);
   if (limit !== undefined)
     return invalid(`${limit} cannot be combined with lines; put it into the line that it is for`);
   const read: LineRequest[] = [];
