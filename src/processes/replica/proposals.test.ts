@@ -59,6 +59,21 @@ test("commands that arrive while two log entries are uncommitted wait, and are t
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
+test("fewer commands than are in flight wait until as many have arrived, or those are committed", async () => {
+  const { proposals, appended, add } = createProposals();
+  const sizesAfter = async (action: () => unknown) => {
+    action();
+    await nextTurn();
+    return appended.map(({ payload }) => decodeBatch(payload).commands.length);
+  };
+  assert.deepEqual(await sizesAfter(() => add(1, 2, 3)), [3]);
+  assert.deepEqual(await sizesAfter(() => add(4, 5)), [3]);
+  assert.deepEqual(await sizesAfter(() => add(6)), [3, 3]);
+  add(7);
+  assert.deepEqual(await sizesAfter(() => proposals.take(1)), [3, 3]);
+  assert.deepEqual(await sizesAfter(() => proposals.take(2)), [3, 3, 1]);
+});
+
 test("the leader appends its own periodic commands to the log ahead of the clients' queued commands", async () => {
   const { proposals, appended, add } = createProposals();
   const tick: Command = { kind: "tick" };

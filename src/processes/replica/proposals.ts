@@ -1,7 +1,6 @@
 /**
- * Groups submitted commands into log entries. While the maximum number of entries is in flight, further commands
- * collect for the next entry. So the size of entries adapts to the load, and no command waits for an entry to fill
- * up.
+ * Groups submitted commands into log entries. While entries are in flight, further commands collect for the next entry.
+ * So the size of entries adapts to the load, and no command waits while the log is idle.
  */
 
 import type { Command } from "../../app/schema.ts";
@@ -179,8 +178,20 @@ export class Proposals {
     });
   }
 
+  /**
+   * While an entry is in flight, another begins only once as many commands wait. A small entry would cost every replica
+   * a sync, and take the place of the larger one that is about to follow.
+   */
+  get #mayBeginEntry(): boolean {
+    const [oldest] = this.#entriesInFlight.values();
+    return (
+      this.#entriesInFlight.size < proposalLimits.entriesInFlight &&
+      this.#waiting.length >= (oldest?.commands.length ?? 1)
+    );
+  }
+
   #propose(): void {
-    while (this.#waiting.length > 0 && this.#entriesInFlight.size < proposalLimits.entriesInFlight) {
+    while (this.#mayBeginEntry) {
       const fence = this.#owner.fence();
       if (fence === undefined) {
         this.#refuseWaiting("not-leader");
