@@ -129,14 +129,14 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
   assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
 });
 
-test("a leader finishes an abandoned import one part at a time, so that an order waits for one part at most", async (t) => {
+/** Starts a leader that has accepted an import of one item per part, and applied none of it. */
+async function startWithAcceptedImport(t: TestContext, parts: number) {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { logs, start, pass } = createReplicaGroup(t);
   const member = start(replicaId(1));
   logs.elect(member.id);
   const { leading, submit } = connectFrontend(member);
   await leading();
-  const parts = 30;
   for (let i = 0; i < parts; i++) {
     const item = { name: `New ${i}`, priceMinor: 5, quantity: 6 };
     await submit(stageImportCommand(idempotencyKeyId(i + 1), i, [{ kind: "add-item", item }]));
@@ -147,13 +147,35 @@ test("a leader finishes an abandoned import one part at a time, so that an order
     import: [1, 2, 3, 4],
     parts,
   });
-  pass(1_000);
-  t.mock.timers.tick(1_000);
+  const tick = () => {
+    pass(1_000);
+    t.mock.timers.tick(1_000);
+  };
+  const countImported = () => member.replica.market.items.length - goods.items.length;
+  return { store: member.store, submit, accepted, tick, countImported };
+}
+
+test("a leader finishes an abandoned import one part at a time, so that an order waits for one part at most", async (t) => {
+  const { submit, accepted, tick, countImported } = await startWithAcceptedImport(t, 30);
+  tick();
   const bought = await submit(buyLampCommand(51));
   assert.ok(typeof accepted !== "string" && typeof bought !== "string");
   assert.equal(bought.position - accepted.position, 3, "only the tick and one part precede the order");
   // No further tick is needed.
-  while (member.replica.market.items.length < goods.items.length + parts) await turn();
+  while (countImported() < 30) await turn();
+});
+
+test("while the store is nearly full, an import waits and orders go on", async (t) => {
+  const { store, submit, tick, countImported } = await startWithAcceptedImport(t, 30);
+  const written = Promise.withResolvers<void>();
+  t.mock.method(store, "waitForCapacity", async (priority?: string) => priority && written.promise);
+  const step = submit({ kind: "apply-import" });
+  tick();
+  for (let id = 51; id < 55; id++) assert.equal(typeof (await submit(buyLampCommand(id))), "object");
+  assert.equal(countImported(), 1, "only the part that came with the tick");
+  written.resolve();
+  assert.equal(typeof (await step), "object");
+  while (countImported() < 30) await turn();
 });
 
 test("an idle market is woken by an order or a webhook delivery result, but not by a webhook report with nothing new", async (t) => {

@@ -329,11 +329,19 @@ export class Replica {
         if (mark.correlationId === correlationId)
           this.#tracer?.follow(command, traceId(link.name, mark.request));
       const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
-      const loading =
-        this.leases.held || this.#lastAnnouncement.hasParts ? this.#orderItemLookup.load(command) : undefined;
-      if (loading === undefined) add();
-      else void loading.then(add);
+      const ready = this.#whenReadyToQueue(command);
+      if (ready === undefined) add();
+      else void ready.then(add);
     });
+  }
+
+  /** Returns `undefined` if a submitted command can be queued at once, as an order can. */
+  #whenReadyToQueue(command: Command): Promise<void> | undefined {
+    // Front-ends submit steps of long tasks too. Those wait for the store, as in `#proposeDueCommands`.
+    if (schema.kindOf(command).due !== undefined)
+      return this.#options.store.waitForCapacity("background").catch(ignoreOperatingFailure);
+    const needsItems = this.leases.held || this.#lastAnnouncement.hasParts;
+    return needsItems ? this.#orderItemLookup.load(command) : undefined;
   }
 
   read(link: FrontendLink, requests: readonly ReadRequest[]): void {
@@ -564,7 +572,8 @@ export class Replica {
 
   /**
    * The leader splits long tasks, such as expiring many holds, into several commands. It proposes each only after the
-   * previous one is applied, so that orders do not queue behind many.
+   * previous one is applied, so that orders do not queue behind many. It also lets the store keep up, because a full
+   * write buffer would stop all orders.
    */
   async #proposeDueCommands(): Promise<void> {
     while (this.#leaderTerm && this.#appendableTerm() !== undefined && this.#dueCommands().length > 0) {
@@ -572,6 +581,7 @@ export class Replica {
       await this.#appliedProgress.whenPosition(
         (this.#leaderTerm.position + this.#proposals.waiting) as Position,
       );
+      await this.#options.store.waitForCapacity("background");
     }
   }
 

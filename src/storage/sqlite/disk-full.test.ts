@@ -82,11 +82,14 @@ describe("the SQLite store on a full disk", () => {
     await store.flush();
     disk.fill(scratch.file);
     let at = 1;
+    const backgroundWaits = new Set<boolean>();
     while (at < 50_000) {
       appendEntryRange(entries, at, at + 1_000, [store, model]);
       at += 1_000;
       if (await isStillPending(store.waitForCapacity())) break;
+      backgroundWaits.add(await isStillPending(store.waitForCapacity("background")));
     }
+    assert.deepEqual([...backgroundWaits], [false, true], "background work stops before orders do");
     await disk.waitForReport(true);
     const room = store.waitForCapacity();
     assert.ok(await isStillPending(room), "there is no room while the disk is full");

@@ -297,9 +297,10 @@ export class SqliteStore implements Store {
       reject(failure);
   }
 
-  waitForCapacity(): Promise<void> {
+  waitForCapacity(priority?: "background"): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    return this.#buffer.hasCapacity ? Promise.resolve() : this.#addWaiter(this.#capacityWaiters);
+    const mustWait = priority === "background" ? this.#buffer.isNearlyFull : !this.#buffer.hasCapacity;
+    return mustWait ? this.#addWaiter(this.#capacityWaiters) : Promise.resolve();
   }
 
   flush(): Promise<void> {

@@ -30,6 +30,8 @@ const weightLimits = {
    * applies more entries.
    */
   tail: 100_000,
+  /** From this weight on, background work waits. It is more than a full group, so the writer is not pausing. */
+  nearlyFull: 1.5 * fullGroupWeight,
   /**
    * The largest weight (roughly, number of rows) at which the buffer is cheap to search with a filter. Such a search
    * decodes every order, and takes a millisecond or two at this size.
@@ -48,6 +50,10 @@ export class WriteBuffer {
 
   get hasCapacity(): boolean {
     return this.#weight < weightLimits.tail;
+  }
+
+  get isNearlyFull(): boolean {
+    return this.#weight >= weightLimits.nearlyFull;
   }
 
   /**

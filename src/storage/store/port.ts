@@ -181,8 +181,11 @@ export interface Store {
    */
   append(index: LogIndex, term: Term, rows: RowChanges): void;
 
-  /** Resolves when the amount of unwritten data is below the store's limit. Await it after each append. */
-  waitForCapacity(): Promise<void>;
+  /**
+   * Resolves when the amount of unwritten data is below the store's limit. Await it after each append. Background work
+   * also waits for one transaction if the limit is near, so that it leaves the remaining capacity to orders.
+   */
+  waitForCapacity(priority?: "background"): Promise<void>;
 
   /** The index of the last log entry whose rows are durable in the store. */
   readonly flushed: LogIndex;

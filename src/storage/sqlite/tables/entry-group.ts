@@ -113,8 +113,8 @@ interface EncodedRow {
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
 /**
- * A command with many changes writes as many holds, items or erasures, which cost more than orders. An import fills the
- * write buffer, and all orders then wait until a whole group is written. With `otherWeight`, about 1,200 items fill a group.
+ * A command with many changes writes as many holds, items or erasures, which cost more than orders. If they fill the
+ * write buffer, all orders wait until a whole group is written. With `otherWeight`, about 1,200 items fill a group.
  */
 const bulkCommand = { changesMin: 10, holdWeight: 8, otherWeight: 32 } as const;
 
