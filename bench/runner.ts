@@ -43,7 +43,7 @@ async function waitUntilQuiet(pids: readonly number[]): Promise<boolean> {
 /**
  * Waits for the work that a server has deferred, which would otherwise slow down the next system's turn. Resolves to its
  * processor seconds. A market's metrics tell when it has finished, but answering for them is not part of the load. That
- * time is left out if the market was quiet. A write that begins during an answer loses its first milliseconds with it.
+ * time is left out if the market was quiet. If a write begins during an answer, its first milliseconds are left out too.
  */
 async function finishDeferredWork(server: Server, pids: readonly number[]): Promise<number> {
   const atStart = processorSeconds(pids);

@@ -119,6 +119,8 @@ interface CommandDescription<Kind, From, Body, Later, C> {
    * applied the command. Only a command without fields may define this.
    */
   due?(market: Market): boolean;
+  /** Whether the leader delays this command while the store's write buffer is nearly full. A full one stops all orders. */
+  readonly waitsForStore?: boolean;
   /**
    * Called at each clock tick. Returns the fields of a command that the leader should append to the same log entry as
    * the tick, or undefined if none is needed.
@@ -143,6 +145,7 @@ export interface CommandKind<
   workIn?(market: Market, command: C): number;
   isRoutine?(command: C): boolean;
   due?(market: Market): boolean;
+  readonly waitsForStore?: boolean;
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }
 

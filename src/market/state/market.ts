@@ -75,7 +75,8 @@ export class Item implements NamedItem {
   row: ItemRow | undefined;
   /**
    * The hash that this item contributes to the market's state hash. It is left undefined until it is needed, and is
-   * then computed from `row`. That saves work, because most items never change.
+   * then computed from `row`. That saves work, because most items never change. The array is overwritten in place, so
+   * it must not be shared.
    */
   hash: Mutable<Hash128> | undefined;
   /** Whether the item has changed since `hash` was computed. */

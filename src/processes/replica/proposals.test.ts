@@ -59,7 +59,7 @@ test("commands that arrive while two log entries are uncommitted wait, and are t
   assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
 });
 
-test("fewer commands than are in flight wait until as many have arrived, or those are committed", async () => {
+test("a second log entry begins only if it is full, or as large as the one in flight", async () => {
   const { proposals, appended, add } = createProposals();
   const sizesAfter = async (action: () => unknown) => {
     action();
@@ -72,6 +72,14 @@ test("fewer commands than are in flight wait until as many have arrived, or thos
   add(7);
   assert.deepEqual(await sizesAfter(() => proposals.take(1)), [3, 3]);
   assert.deepEqual(await sizesAfter(() => proposals.take(2)), [3, 3, 1]);
+  proposals.take(3);
+  assert.deepEqual(await sizesAfter(() => add(8, 9)), [3, 3, 1, 2]);
+  const costly: Command = { kind: "apply-import" };
+  const submitter = { link: {} as FrontendLink, correlationId: 10 };
+  assert.deepEqual(
+    await sizesAfter(() => proposals.add(costly, encodeCommand(costly), submitter)),
+    [3, 3, 1, 2, 1],
+  );
 });
 
 test("the leader appends its own periodic commands to the log ahead of the clients' queued commands", async () => {

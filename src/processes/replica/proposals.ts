@@ -15,8 +15,7 @@ import type { FrontendLink } from "./frontend-link.ts";
 const proposalLimits = {
   /**
    * The maximum number of entries that are appended but not yet committed. With a higher limit, each entry batches
-   * fewer orders, which raises the cost per order. With a limit of 1, the disk idles while the next entry is formed. In
-   * a benchmark with 64 connections, limits of 1, 2 and 3 performed the same.
+   * fewer orders, which raises the cost per order. With a limit of 1, the disk idles while the next entry is formed.
    */
   entriesInFlight: 2,
   /**
@@ -179,15 +178,16 @@ export class Proposals {
   }
 
   /**
-   * While an entry is in flight, another begins only once as many commands wait. A small entry would cost every replica
-   * a sync, and take the place of the larger one that is about to follow.
+   * A second entry begins only if it is full, or has at least as many commands as the one in flight. A small entry would
+   * cost every replica a sync, and keep the following commands waiting. In return, a lone command that arrives just after
+   * a burst waits for two commits.
    */
   get #mayBeginEntry(): boolean {
+    if (this.#entriesInFlight.size >= proposalLimits.entriesInFlight) return false;
     const [oldest] = this.#entriesInFlight.values();
-    return (
-      this.#entriesInFlight.size < proposalLimits.entriesInFlight &&
-      this.#waiting.length >= (oldest?.commands.length ?? 1)
-    );
+    const isFull =
+      this.#waitingWork >= proposalLimits.workPerEntry || this.#waitingBytes >= proposalLimits.bytesPerEntry;
+    return isFull || this.#waiting.length >= (oldest?.commands.length ?? 1);
   }
 
   #propose(): void {

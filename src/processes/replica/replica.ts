@@ -337,8 +337,7 @@ export class Replica {
 
   /** Returns `undefined` if a submitted command can be queued at once, as an order can. */
   #whenReadyToQueue(command: Command): Promise<void> | undefined {
-    // Front-ends submit steps of long tasks too. Those wait for the store, as in `#proposeDueCommands`.
-    if (schema.kindOf(command).due !== undefined)
+    if (schema.kindOf(command).waitsForStore)
       return this.#options.store.waitForCapacity("background").catch(ignoreOperatingFailure);
     const needsItems = this.leases.held || this.#lastAnnouncement.hasParts;
     return needsItems ? this.#orderItemLookup.load(command) : undefined;
@@ -572,8 +571,7 @@ export class Replica {
 
   /**
    * The leader splits long tasks, such as expiring many holds, into several commands. It proposes each only after the
-   * previous one is applied, so that orders do not queue behind many. It also lets the store keep up, because a full
-   * write buffer would stop all orders.
+   * previous one is applied, so that orders do not queue behind many.
    */
   async #proposeDueCommands(): Promise<void> {
     while (this.#leaderTerm && this.#appendableTerm() !== undefined && this.#dueCommands().length > 0) {
@@ -581,7 +579,9 @@ export class Replica {
       await this.#appliedProgress.whenPosition(
         (this.#leaderTerm.position + this.#proposals.waiting) as Position,
       );
-      await this.#options.store.waitForCapacity("background");
+      const next = this.#dueCommands();
+      if (next.length > 0 && next.every((command) => schema.kindOf(command).waitsForStore))
+        await this.#options.store.waitForCapacity("background");
     }
   }
 

@@ -11,6 +11,7 @@ import type { ReplicaId } from "../../lib/units.ts";
 import type { Message } from "../raft/message.ts";
 import { countsTowardMajority, type Progress } from "../raft/progress.ts";
 
+/** A busy follower applies its entries no more often than this anyway (processes/replica/apply-pace.ts). */
 const batchIntervalMs = 20;
 
 interface FollowerState {

@@ -30,7 +30,7 @@ const weightLimits = {
    * applies more entries.
    */
   tail: 100_000,
-  /** From this weight on, background work waits. It is more than a full group, so the writer is not pausing. */
+  /** From this weight on, background work waits. It exceeds a full group, so a transaction is running and will end the wait. */
   nearlyFull: 1.5 * fullGroupWeight,
   /**
    * The largest weight (roughly, number of rows) at which the buffer is cheap to search with a filter. Such a search

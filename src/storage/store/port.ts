@@ -183,7 +183,7 @@ export interface Store {
 
   /**
    * Resolves when the amount of unwritten data is below the store's limit. Await it after each append. Background work
-   * also waits for one transaction if the limit is near, so that it leaves the remaining capacity to orders.
+   * also waits for one transaction if the limit is near, so that it seldom makes orders wait.
    */
   waitForCapacity(priority?: "background"): Promise<void>;
 

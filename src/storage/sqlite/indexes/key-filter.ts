@@ -4,7 +4,7 @@
  *
  * This is a Bloom filter that keeps all bits of a key in one 256-bit block (Putze et al., 2007). Keys are hashes
  * already, so their words choose the block and the bits. When the filter is full, another of four times the size is
- * added (Almeida et al., 2007). A key takes 4 bytes, and a full filter mistakes about one new key in 30,000. The
+ * added (Almeida et al., 2007). A key takes 4 bytes, and each full filter has about one false positive in 30,000. The
  * largest filter holds 17 million keys. Beyond that, memory stays at 85 MiB, and false positives become more frequent.
  */
 import type { Hash128 } from "../../../lib/hash128.ts";
