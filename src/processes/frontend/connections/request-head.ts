@@ -58,13 +58,19 @@ const unsupportedHeaders: readonly string[] = ["transfer-encoding", "expect", "u
  */
 class ParseCache<T> {
   readonly #values = new Map<string, T>();
+  /** The lengths of the cached texts. They rule out most heads with a token or a key, which then need not be hashed. */
+  readonly #lengths = new Set<number>();
 
   get(text: string): T | undefined {
-    return this.#values.get(text);
+    return this.#lengths.has(text.length) ? this.#values.get(text) : undefined;
   }
 
   add(text: string, value: T): T {
-    if (this.#values.size >= parseCacheEntriesMax) this.#values.clear();
+    if (this.#values.size >= parseCacheEntriesMax) {
+      this.#values.clear();
+      this.#lengths.clear();
+    }
+    this.#lengths.add(text.length);
     this.#values.set(text, value);
     return value;
   }
