@@ -5,6 +5,7 @@ import { stageImportCommand } from "../../../lab/features/imports/generator.test
 import { goods, idempotencyKeyId, named, order, requestIdInSession } from "../../app/fixture.test-support.ts";
 import type { Command, Reply } from "../../app/schema.ts";
 import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } from "../../app/schema.ts";
+import { holdRules } from "../../features/holds/requests.ts";
 import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
 import {
   itemId,
@@ -130,9 +131,9 @@ test("a leader bootstraps the market and then accepts commands", async (t) => {
 });
 
 /** Starts a leader that has accepted an import of one item per part, and applied none of it. */
-async function startWithAcceptedImport(t: TestContext, parts: number) {
+async function startWithAcceptedImport(t: TestContext, parts: number, definition = goods) {
   t.mock.timers.enable({ apis: ["setInterval"] });
-  const { logs, start, pass } = createReplicaGroup(t);
+  const { logs, start, pass } = createReplicaGroup(t, definition);
   const member = start(replicaId(1));
   logs.elect(member.id);
   const { leading, submit } = connectFrontend(member);
@@ -151,8 +152,8 @@ async function startWithAcceptedImport(t: TestContext, parts: number) {
     pass(1_000);
     t.mock.timers.tick(1_000);
   };
-  const countImported = () => member.replica.market.items.length - goods.items.length;
-  return { store: member.store, submit, accepted, tick, countImported };
+  const countImported = () => member.replica.market.items.length - definition.items.length;
+  return { store: member.store, replica: member.replica, submit, accepted, tick, countImported };
 }
 
 test("a leader finishes an abandoned import one part at a time, so that an order waits for one part at most", async (t) => {
@@ -176,6 +177,28 @@ test("while the store is nearly full, an import waits and orders go on", async (
   written.resolve();
   assert.equal(typeof (await step), "object");
   while (countImported() < 30) await turn();
+});
+
+test("while an import waits for the store, all expired holds end, and the import does not advance with them", async (t) => {
+  const pins = { ...goods, maxQuantity: 100_000, items: [{ name: "Pin", priceMinor: 1, quantity: 100_000 }] };
+  const { store, replica, submit, tick, countImported } = await startWithAcceptedImport(t, 30, pins);
+  const holds = 3 * holdRules.of(replica.market).expiredLinesPerCommand;
+  const [pin] = replica.market.items;
+  const request = { shape: "single", lines: [named("Pin", 1)], ticks: 1, ticksMax: 1, unitsMax: 1 } as const;
+  await Promise.all(
+    Array.from({ length: holds }, (_, i) =>
+      submit({ kind: "hold", id: idempotencyKeyId(100 + i), hold: [i, 0, 0, 1], ...request }),
+    ),
+  );
+  assert.equal(pin?.held, holds);
+  t.mock.method(store, "waitForCapacity", async (priority?: string) => priority && new Promise(() => {}));
+  // The holds expire with the second tick. The third finds that some are left.
+  for (let ticks = 0; ticks < 3; ticks++) {
+    tick();
+    for (let i = 0; i < 5; i++) await submit(openSessionCommand);
+  }
+  assert.equal(pin?.held, 0);
+  assert.equal(countImported(), 1, "only the part that came with the first tick");
 });
 
 test("an idle market is woken by an order or a webhook delivery result, but not by a webhook report with nothing new", async (t) => {

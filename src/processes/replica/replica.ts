@@ -161,8 +161,8 @@ export class Replica {
   #leaderTerm: LeaderTerm | undefined;
   /** Appends the commands that create the market, if it is not complete yet. Set only while this replica leads. */
   #bootstrapper: Bootstrapper | undefined;
-  /** Set while `#proposeDueCommands` runs. */
-  #proposingDue: Promise<unknown> | undefined;
+  /** The kinds of command for which `#proposeWhileDue` is running. */
+  readonly #kindsBeingProposed = new Set<Command["kind"]>();
   /** The term in which this replica was elected, while it is still applying the entries of earlier leaders. */
   #startingTerm: Term | undefined;
   /**
@@ -557,9 +557,7 @@ export class Replica {
     this.#unappliedTicks++;
     this.#announceIfChanged();
     for (const command of commandsProposedWithTick(this.#market)) this.#propose(command);
-    this.#proposingDue ??= this.#proposeDueCommands()
-      .catch(ignoreOperatingFailure)
-      .finally(() => (this.#proposingDue = undefined));
+    for (const command of this.#dueCommands()) this.#proposeWhileDue(command).catch(ignoreOperatingFailure);
     void this.#rulesUpgrade.proposeIfSupported();
   }
 
@@ -573,15 +571,20 @@ export class Replica {
    * The leader splits long tasks, such as expiring many holds, into several commands. It proposes each only after the
    * previous one is applied, so that orders do not queue behind many.
    */
-  async #proposeDueCommands(): Promise<void> {
-    while (this.#leaderTerm && this.#appendableTerm() !== undefined && this.#dueCommands().length > 0) {
-      for (const command of this.#dueCommands()) this.#propose(command);
-      await this.#appliedProgress.whenPosition(
-        (this.#leaderTerm.position + this.#proposals.waiting) as Position,
-      );
-      const next = this.#dueCommands();
-      if (next.length > 0 && next.every((command) => schema.kindOf(command).waitsForStore))
-        await this.#options.store.waitForCapacity("background");
+  async #proposeWhileDue(command: Command): Promise<void> {
+    if (this.#kindsBeingProposed.has(command.kind)) return;
+    this.#kindsBeingProposed.add(command.kind);
+    const { due, waitsForStore } = schema.kindOf(command);
+    try {
+      while (this.#leaderTerm && this.#appendableTerm() !== undefined && due?.(this.#market)) {
+        this.#propose(command);
+        await this.#appliedProgress.whenPosition(
+          (this.#leaderTerm.position + this.#proposals.waiting) as Position,
+        );
+        if (waitsForStore) await this.#options.store.waitForCapacity("background");
+      }
+    } finally {
+      this.#kindsBeingProposed.delete(command.kind);
     }
   }
 
