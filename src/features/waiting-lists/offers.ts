@@ -43,21 +43,29 @@ type EntryGroup = readonly EntryRow[];
 
 /**
  * Returns the items that have a waiting list and draw on any of the items in `stocks`, either directly or as a bundle.
- * The result is in no particular order.
+ * The result is in no particular order. `isWanted` filters it, which is much cheaper than collecting thousands of items first.
  */
-export function waitlistedItemsUsing(market: Market, stocks: ReadonlySet<ItemId>): readonly Item[] {
+export function waitlistedItemsUsing(
+  market: Market,
+  stocks: ReadonlySet<ItemId>,
+  isWanted: (item: Item) => boolean = () => true,
+): readonly Item[] {
   const { byItem } = tableIndexOf(market, waitingListTable);
   if (byItem.size === 0) return [];
-  const found = new Set([...stocks].filter((id) => byItem.has(id)));
   const bundleSets = [...stocks].flatMap((id) => market.users.get(id) ?? []);
   // A market can have very many bundles of these stocks, or very many waiting lists. Search whichever are fewer.
   if (bundleSets.reduce((count, { size }) => count + size, 0) < byItem.size) {
-    for (const bundles of bundleSets) for (const id of bundles) if (byItem.has(id)) found.add(id);
-  } else {
-    const isListed = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
-    for (const id of byItem.keys()) if (market.items[id - 1]?.links?.uses?.some(isListed)) found.add(id);
+    const ids = new Set<ItemId>();
+    for (const set of [stocks, ...bundleSets]) for (const id of set) if (byItem.has(id)) ids.add(id);
+    return [...ids].map((id) => itemWithId(market, id)).filter(isWanted);
   }
-  return Array.from(found, (id) => itemWithId(market, id));
+  const isStock = ({ id }: { readonly id: ItemId }): boolean => stocks.has(id);
+  const found: Item[] = [];
+  for (const id of byItem.keys()) {
+    const item = itemWithId(market, id);
+    if ((item.links?.uses?.some(isStock) || isStock(item)) && isWanted(item)) found.push(item);
+  }
+  return found;
 }
 
 /**
@@ -220,9 +228,8 @@ export function checkWithheldUnits(
   }
   const stocks = new Set(demands.keys());
   // Most items with a waiting list are sold out, and that is the cheaper test.
-  const served = waitlistedItemsUsing(market, stocks).filter(
-    (item) => availableUnits(market.items, item) > 0 && isServed(item),
-  );
+  const isInStock = (item: Item): boolean => availableUnits(market.items, item) > 0;
+  const served = waitlistedItemsUsing(market, stocks, isInStock).filter(isServed);
   const claimsByStock = Map.groupBy(
     served.flatMap((item) => claimsOf(market, item, stocks)),
     ({ stock }) => stock,

@@ -195,6 +195,15 @@ test("the waiting lists that draw on some stocks are those of these items and of
       );
       const found = waitlistedItemsUsing(shop.market, new Set(stocks.map(itemId))).map((each) => each.id);
       assert.deepEqual(found.sort(), expected.sort(), `seed ${seed}, step ${step}`);
+      const even = waitlistedItemsUsing(
+        shop.market,
+        new Set(stocks.map(itemId)),
+        (each) => each.id % 2 === 0,
+      );
+      assert.deepEqual(
+        even.map((each) => each.id).sort(),
+        expected.filter((each) => each % 2 === 0),
+      );
     }
   }
 });

@@ -203,8 +203,10 @@ export function stocksTakenPerUnit({
  */
 export function availableUnits(items: readonly StockedItem[], { links, quantity }: StockedItem): number {
   if (links?.uses === undefined) return quantity;
-  const allowed = links.uses.map(({ id, units }) => Math.floor(componentWithId(items, id).quantity / units));
-  return Math.min(...allowed, ...(links.hasNoStock ? [] : [quantity]));
+  let available = links.hasNoStock ? Number.POSITIVE_INFINITY : quantity;
+  for (const { id, units } of links.uses)
+    available = Math.min(available, Math.floor(componentWithId(items, id).quantity / units));
+  return available;
 }
 
 /**
