@@ -43,7 +43,7 @@ type EntryGroup = readonly EntryRow[];
 
 /**
  * Returns the items that have a waiting list and draw on any of the items in `stocks`, either directly or as a bundle.
- * The result is in no particular order. `isWanted` filters it, which is much cheaper than collecting thousands of items first.
+ * Only items that pass `isWanted` are returned, in no particular order.
  */
 export function waitlistedItemsUsing(
   market: Market,
@@ -227,7 +227,7 @@ export function checkWithheldUnits(
     if (demand !== undefined) demands.set(id, { ...demand, requested: demand.requested - quantity });
   }
   const stocks = new Set(demands.keys());
-  // Most items with a waiting list are sold out, and that is the cheaper test.
+  // Most items with a waiting list are sold out, and testing that is cheaper than `isServed`.
   const isInStock = (item: Item): boolean => availableUnits(market.items, item) > 0;
   const served = waitlistedItemsUsing(market, stocks, isInStock).filter(isServed);
   const claimsByStock = Map.groupBy(

@@ -569,7 +569,8 @@ export class Replica {
 
   /**
    * The leader splits long tasks, such as expiring many holds, into several commands. It proposes each only after the
-   * previous one is applied, so that orders do not queue behind many.
+   * previous one is applied, so that orders do not queue behind many. Each kind of command has its own loop, so an
+   * import that waits for the store does not delay expiry. A loop's first command does not wait.
    */
   async #proposeWhileDue(command: Command): Promise<void> {
     if (this.#kindsBeingProposed.has(command.kind)) return;

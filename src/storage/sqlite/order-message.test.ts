@@ -8,9 +8,9 @@ test("an order that cannot be encoded or decoded reaches the main thread unchang
   const shop = openShop();
   shop.runOne(order(idempotencyKeyId(1), "buy", named("Lamp", 1)));
   const state = shop.orderState(orderNumber(0));
-  for (const quantity of [-1, 0]) {
-    const lines = state.order.lines.map((line) => ({ ...line, quantity }));
-    const orders = [state, undefined, { ...state, order: { ...state.order, lines } }];
+  const undecodable = { lines: state.order.lines.map((line) => ({ ...line, quantity: 0 })) };
+  for (const damage of [{ side: "bux" as never }, undecodable]) {
+    const orders = [state, undefined, { ...state, order: { ...state.order, ...damage } }];
     assert.deepEqual(fromOrdersMessage(structuredClone(toOrdersMessage(orders))), orders);
   }
 });

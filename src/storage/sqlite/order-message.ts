@@ -7,6 +7,7 @@ import { list, optionalWithMarker } from "../../lib/codec.ts";
 import { type OrderState, orderStateRow } from "../../market/tables/rows.ts";
 
 type FoundOrders = readonly (OrderState | undefined)[];
+/** The encoded orders, or the orders themselves if the codec rejects one. */
 export type OrdersMessage = Uint8Array | FoundOrders;
 
 const foundOrders = list(optionalWithMarker(orderStateRow));
@@ -16,11 +17,11 @@ export function toOrdersMessage(orders: FoundOrders): OrdersMessage {
     const writer = new ByteWriter();
     foundOrders.write(writer, orders);
     const bytes = writer.copy();
-    // Only decoding checks the values' ranges.
+    // Make sure that the main thread can decode the bytes. A damaged value may still pass, possibly as another number.
     fromOrdersMessage(bytes);
     return bytes;
   } catch {
-    // Let the scrub decide whether such a row is damaged. If all replicas have it, an error here would stop them all.
+    // Finding damage is the scrub's job. Throwing would stop every replica that stores this order.
     return orders;
   }
 }
