@@ -21,8 +21,8 @@ export function environmentWithoutBazaarSettings(): NodeJS.ProcessEnv {
 /** The path of the `bazaar` command's script, to be run with `process.execPath`. */
 export const bazaarScriptPath = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 
-/** The timeout for running a `bazaar` subcommand. It is long because `check --deep` is slow after hours of load. */
-const commandTimeoutMs = 180_000;
+/** The timeout for running a `bazaar` subcommand. In a large market, `check --deep` and `rehearse` can take three minutes. */
+const commandTimeoutMs = 360_000;
 
 export interface Output {
   stdout: string;
