@@ -8,8 +8,10 @@ test("an order that cannot be encoded or decoded reaches the main thread unchang
   const shop = openShop();
   shop.runOne(order(idempotencyKeyId(1), "buy", named("Lamp", 1)));
   const state = shop.orderState(orderNumber(0));
-  const undecodable = { lines: state.order.lines.map((line) => ({ ...line, quantity: 0 })) };
-  for (const damage of [{ side: "bux" as never }, undecodable]) {
+  const undecodable = [-1, 0].map((quantity) => ({
+    lines: state.order.lines.map((line) => ({ ...line, quantity })),
+  }));
+  for (const damage of [{ side: "bux" as never }, ...undecodable]) {
     const orders = [state, undefined, { ...state, order: { ...state.order, ...damage } }];
     assert.deepEqual(fromOrdersMessage(structuredClone(toOrdersMessage(orders))), orders);
   }
