@@ -19,7 +19,6 @@ import { StoreDamage } from "../../src/storage/sqlite/file/damage.ts";
 import { openForReading } from "../../src/storage/sqlite/file/database.ts";
 import { toReadFailure, toStoreFailure } from "../../src/storage/sqlite/file/file-failure.ts";
 import { loadState } from "../../src/storage/sqlite/load-state.ts";
-import { fromOrdersMessage } from "../../src/storage/sqlite/order-message.ts";
 import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/queries.ts";
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
@@ -82,7 +81,7 @@ function askEverything(queries: ReaderQueries): Readonly<Record<string, unknown>
   const quarters = new Set(orders.flatMap((order) => [quarterOf(order.at), quarterOf(order.at) + 1]));
   return {
     loaded,
-    orders: withoutUnsetFlags(fromOrdersMessage(queries.ordersNumbered(numbers))),
+    orders: withoutUnsetFlags(queries.ordersNumbered(numbers)),
     journal: withoutUnsetFlags(queries.journalRows(journal.map((row) => row.position))),
     keys: [
       withoutUnsetFlags(queries.answers(Buffer.concat(requestKeys.map(hashToBlob)))),

@@ -16,7 +16,6 @@ import type { RowChanges } from "../../../src/market/state/state.ts";
 import { buildTableFields } from "../../../src/market/state/state.ts";
 import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
 import type { ThreadCall, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
-import { toOrdersMessage } from "../../../src/storage/sqlite/order-message.ts";
 import type { ReaderQueries } from "../../../src/storage/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
@@ -226,8 +225,7 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
       const items = state?.items.filter(({ id }) => id > after).sort((a, b) => a.id - b.id) ?? [];
       return encodeRange(items, itemsTable.row.write, Number.POSITIVE_INFINITY);
     },
-    ordersNumbered: async (numbers) =>
-      toOrdersMessage(await rows.ordersNumbered(numbers as readonly OrderNumber[])),
+    ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
     orders: (filter) => rows.orders(filter),
     changes: (filter) => rows.changes(filter),
     revenue: (bounds) => rows.revenue(bounds),

@@ -10,14 +10,13 @@ import type { OrderNumber } from "../../lib/units.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { applyBufferedChangesToOrder, applyBufferedChangesToPage, joinPages } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
-import { fromOrdersMessage, type OrdersMessage } from "./order-message.ts";
 import type { WriteBuffer } from "./write-buffer.ts";
 
 /** Reads a page of orders from the SQLite database. */
 type ReadPage = (filter: OrderFilter) => Promise<OrdersPage>;
 
 /** Reads the orders with these numbers from the file. */
-type ReadOrdersByNumber = (numbers: readonly OrderNumber[]) => Promise<OrdersMessage>;
+type ReadOrdersByNumber = (numbers: readonly OrderNumber[]) => Promise<readonly (OrderState | undefined)[]>;
 
 export async function readOrders(
   buffer: WriteBuffer,
@@ -38,7 +37,7 @@ export async function readOrdersByNumber(
   const changesOf = buffer.changesFinder();
   const recent = numbers.map((number) => buffer.order(number));
   const older = numbers.filter((_, place) => recent[place] === undefined);
-  const stored = older.length === 0 ? [] : fromOrdersMessage(await readNumbered(older));
+  const stored = older.length === 0 ? [] : await readNumbered(older);
   let next = 0;
   return recent.map((order) => {
     const state = order === undefined ? stored[next++] : { order, cancellation: undefined };

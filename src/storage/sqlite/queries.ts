@@ -11,7 +11,6 @@ import { prepareChangeQuery } from "./change-queries.ts";
 import { keyFinder } from "./indexes/key-finder.ts";
 import type { StoredKeys } from "./indexes/known-keys.ts";
 import { loadState, loadWithoutItems, readItemsAfter, readLoadedState } from "./load-state.ts";
-import { toOrdersMessage } from "./order-message.ts";
 import { prepareOrderQueries } from "./order-queries.ts";
 import { customerErasedFailure, noStateFailure } from "./read-failures.ts";
 import { revenueQuery } from "./revenue/revenue-query.ts";
@@ -43,7 +42,7 @@ export function prepareQueries(database: Database.Database) {
     orders: orders.byFilter,
     changes: prepareChangeQuery(database, orders.byNumber),
     revenue: revenueQuery(database),
-    ordersNumbered: (numbers: readonly number[]) => toOrdersMessage(numbers.map(orders.byNumber)),
+    ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
     journalRows: (positions: readonly number[]) =>
       positions.map((position) => {
         const row = journalRow.get(position) as JournalColumns | undefined;

@@ -20,7 +20,6 @@ import { combinePendingEffects } from "../../../src/market/core/write-set.ts";
 import { StoredRowCache } from "../../../src/market/state/stored-rows.ts";
 import { linePartsOf } from "../../../src/market/tables/order-line.ts";
 import { computeWriteSet } from "../../../src/processes/replica/affected-items.ts";
-import { fromOrdersMessage, toOrdersMessage } from "../../../src/storage/sqlite/order-message.ts";
 import { replay, withoutRemovedTables } from "../replay.test-support.ts";
 import { kindsWithoutSuccess, listOutcomes, readViews } from "./observe.test-support.ts";
 import { entriesOf, readRecordings } from "./recordings.test-support.ts";
@@ -150,18 +149,3 @@ longTest(
     }
   },
 );
-
-test("each state of each recorded order passes between threads in its encoding, and arrives unchanged", () => {
-  const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
-  let events = 0;
-  for (const batch of entriesOf(recordings).map(decodeBatch)) {
-    stored.remember(apply(market, batch, stored).rows);
-    const numbers = batch.commands.flatMap((command) => schema.kindOf(command).loads(command).orders ?? []);
-    const orders = numbers.map((number) => stored.order(number));
-    const message = toOrdersMessage(orders);
-    assert.ok(message instanceof Uint8Array);
-    assert.deepEqual(fromOrdersMessage(message), orders);
-    events += orders.flatMap((state) => state?.events ?? []).length;
-  }
-  assert.ok(events > 100);
-});
