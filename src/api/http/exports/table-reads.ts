@@ -45,6 +45,9 @@ export const workToShow = ({ order, events = [], returns = [] }: OrderState): nu
   3 * (countParts(order.lines) * (1 + returns.length) + (order.details?.adjustments?.length ?? 0)) +
   order.lines.length * events.length;
 
+/** Estimates what it costs to show an item with its stock at each location. */
+const workToShowItem = ({ places = [] }: ItemRow): number => 20 + 10 * places.length;
+
 /** Thrown when no replica or catalog answers in time. */
 export class TableUnavailable extends Error {
   override readonly name = "TableUnavailable";
@@ -93,14 +96,14 @@ export class TableReads {
     return found;
   }
 
-  /** Yields all items, including the retired ones that lists omit. */
+  /** Yields all items, including the retired ones that lists omit. Items with many locations come in shorter slices. */
   async *items(): AsyncGenerator<readonly ItemRow[], void> {
     const count = exportLimits.itemsPerPage;
     for (let last = 0; ; ) {
       const first = last + 1;
       const page = await this.#fetchItemRows(Array.from({ length: count }, (_, i) => first + i));
       const items = readItemRows(page.rows);
-      yield items;
+      for (const slice of slicesOfWork(items, workToShowItem, 2 * workPerTurn)) yield setImmediate(slice);
       last = items.at(-1)?.id ?? last;
       // Item ids have no gaps, so a page that is not full is the last one.
       if (!page.more && items.length < count) return;

@@ -31,7 +31,8 @@ export const byteOrderMark = "\ufeff";
 export function csvLineFormatter(decimals: number, { decimal, timeZone, raw }: CsvStyle): CsvLineFormatter {
   const [separator, mark] = decimal === "comma" ? ([";", ","] as const) : ([",", "."] as const);
   const format = (cell: Cell = ""): string | number => {
-    if (typeof cell === "number") return cell;
+    // With many locations most cells are empty, and searching them for formulas would take most of the time.
+    if (cell === "" || typeof cell === "number") return cell;
     if (cell instanceof Date) return timeZone ? isoTimeIn(timeZone, cell.getTime()) : cell.toISOString();
     if (typeof cell === "object")
       return (

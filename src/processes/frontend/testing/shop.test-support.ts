@@ -3,7 +3,9 @@
  * and baskets.
  */
 import assert from "node:assert/strict";
+import { ServerResponse } from "node:http";
 import type { TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { startWorldForTest, until, type WorldOptions } from "./fake-world.test-support.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
@@ -35,6 +37,18 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
       const { data, error } = await send(...call);
       assert.equal(error?.reason, reason, JSON.stringify(error ?? data));
       return error;
+    },
+    /** Returns what the front-end writes of a streamed reply in each turn of the event loop. */
+    async textsByTurn(path: string): Promise<string[]> {
+      const { mock } = t.mock.method(ServerResponse.prototype, "write");
+      const texts: string[] = [];
+      const reply = fetch(world.url + path).then((response) => response.text());
+      while ((await Promise.race([reply, setImmediate()])) === undefined) {
+        if (mock.callCount() > 0) texts.push(mock.calls.map((call) => call.arguments[0]).join(""));
+        mock.resetCalls();
+      }
+      mock.restore();
+      return [...texts, ...mock.calls.map((call) => String(call.arguments[0]))];
     },
     /** Upgrades the market's rules, and waits until the front-end knows. */
     async upgrade(): Promise<void> {

@@ -63,3 +63,27 @@ test("the sales report and the payments export count each payment and refund on 
   );
   assert.deepEqual(await exported(4), []);
 });
+
+for (const { taxes, orders, refunds } of [
+  { taxes: 250, orders: 1, refunds: 8 },
+  { taxes: 0, orders: 6, refunds: 90 },
+])
+  test(`the payments export spreads many refunds with ${taxes} taxes over several turns of the event loop`, async (t) => {
+    const { add, ok, textsByTurn } = await shopFor(t);
+    await add("Cap", { quantity: orders, priceMinor: 100_000 });
+    const adjustments = Array.from({ length: taxes }, (_, i) => ({
+      kind: "tax",
+      amountMinor: 900,
+      label: `T${i}`,
+    }));
+    for (let number = 0; number < orders; number++) {
+      await ok("POST /orders", { ...bodyWithLines({ Cap: 1 }), ...(taxes > 0 && { adjustments }) });
+      for (let i = 0; i < refunds; i++) await ok(`POST /orders/${number}/refunds`, { refundMinor: 500 });
+    }
+
+    const rows = (await textsByTurn("/orders?format=csv&payments=true")).map(
+      (text) => text.match(/,refund,/g) ?? [],
+    );
+    assert.equal(rows.flat().length, orders * refunds);
+    assert.ok(rows.every(({ length }) => length < 0.6 * orders * refunds));
+  });

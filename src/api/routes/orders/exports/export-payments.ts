@@ -15,8 +15,8 @@ import {
   withRefundedTaxes,
 } from "../../../../market/money/refund-breakdown.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
+import { TurnWorkBudget } from "../../../../market/values/work.ts";
 import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
-import { exportLimits } from "../../../http/request/limits.ts";
 import type { Cell, CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";
@@ -40,6 +40,9 @@ interface Payment {
   /** Absent for refunds. */
   readonly unpaid?: Unpaid;
 }
+
+/** Estimates what it costs to work out and format a payment or refund (market/values/work.ts). */
+const workToExport = ({ taxes }: Payment): number => 10 * (1 + taxes.length);
 
 /** Finds the new orders of these orders' exchanges, except those that a restore has dropped. */
 async function findCreditedOrders(
@@ -219,11 +222,12 @@ export async function* exportPayments(
     const placed = orders.filter(({ order }) => isInPeriod(conditions, order.at));
     const unpaid = await readUnpaid(reads, table.lastHeadings?.includes("unpaid") ? placed : []);
     const lines: string[] = [];
+    const turn = new TurnWorkBudget();
     for (const state of orders)
       for (const payment of paymentsAndRefunds(state, credited, unpaid.get(state.order.number) ?? 0)) {
         if (isInPeriod(conditions, payment.at)) lines.push(...rows(state, payment));
-        // One order can have 25,000 rows of taxes, and formatting them at once would delay other requests.
-        if (lines.length >= exportLimits.rowsPerPage) yield setImmediate(lines.splice(0).join(""));
+        // One order's payment and refunds can have 25,000 taxes, and handling them at once would delay other requests.
+        if (turn.shouldYieldAfter(workToExport(payment))) yield setImmediate(lines.splice(0).join(""));
       }
     yield lines.join("");
   }
