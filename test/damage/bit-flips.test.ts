@@ -23,6 +23,7 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
+import { orderChangesDecoder } from "../../src/storage/sqlite/tables/order-changes.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
 import { drawFlips, type Flip, flipBit } from "./bit-flips.ts";
@@ -77,11 +78,12 @@ function askEverything(queries: ReaderQueries): Readonly<Record<string, unknown>
     ...holdKeys.flatMap((key) => (key === undefined ? [] : { key })),
     ...numbers.map((order) => ({ order })),
   ];
+  const decodeOrder = orderChangesDecoder();
   const quarterOf = (ms: number): number => Math.floor(ms / 900_000);
   const quarters = new Set(orders.flatMap((order) => [quarterOf(order.at), quarterOf(order.at) + 1]));
   return {
     loaded,
-    orders: withoutUnsetFlags(queries.ordersNumbered(numbers)),
+    orders: withoutUnsetFlags(queries.ordersNumbered(numbers).map((order) => order && decodeOrder(order))),
     journal: withoutUnsetFlags(queries.journalRows(journal.map((row) => row.position))),
     keys: [
       withoutUnsetFlags(queries.answers(Buffer.concat(requestKeys.map(hashToBlob)))),

@@ -225,7 +225,10 @@ function readerCalls(rows: MemoryStore): MaybeAsyncCalls<ReaderQueries> {
       const items = state?.items.filter(({ id }) => id > after).sort((a, b) => a.id - b.id) ?? [];
       return encodeRange(items, itemsTable.row.write, Number.POSITIVE_INFINITY);
     },
-    ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
+    ordersNumbered: async (numbers) =>
+      (await rows.ordersNumbered(numbers as readonly OrderNumber[])).map(
+        (state) => state && { state, returns: [], events: [] },
+      ),
     orders: (filter) => rows.orders(filter),
     changes: (filter) => rows.changes(filter),
     revenue: (bounds) => rows.revenue(bounds),

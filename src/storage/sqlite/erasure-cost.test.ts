@@ -9,7 +9,7 @@ import { logIndex, orderNumber, term } from "../../lib/units.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
 import { paymentFinder } from "./indexes/payment-index.ts";
 import { Scratch } from "./scratch.test-support.ts";
-import { orderChangesLoader } from "./tables/tables.ts";
+import { orderChangesLoader } from "./tables/order-changes.ts";
 
 test("erased orders cause no repeated work", async (t) => {
   const scratch = new Scratch();

@@ -18,7 +18,7 @@ import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { refundFinder } from "./indexes/refund-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
-import { orderChangesLoader } from "./tables/tables.ts";
+import { orderChangesDecoder, orderChangesSelector, type UndecodedOrder } from "./tables/order-changes.ts";
 
 /**
  * Selects orders together with the market's next unused item id, which is used to check that the orders' items exist.
@@ -35,11 +35,8 @@ interface OrderColumnsWithNextItem extends OrderStateColumns {
  * Decodes an order row. Throws if the order refers to an item that does not exist, which means that the database is
  * damaged. Commands such as a cancellation assume that the order's items exist.
  */
-function decodeCheckedOrder(
-  row: OrderColumnsWithNextItem,
-  withChanges: (state: OrderState) => OrderState,
-): OrderState {
-  const state = withChanges(orderStateFromColumns(row));
+function decodeCheckedOrder(row: OrderColumnsWithNextItem): OrderState {
+  const state = orderStateFromColumns(row);
   const next = row.next_item ?? Number.POSITIVE_INFINITY;
   for (const { id } of state.order.lines) {
     assert(
@@ -52,6 +49,7 @@ function decodeCheckedOrder(
 
 export interface OrderQueries {
   byNumber(number: number): OrderState | undefined;
+  undecodedByNumber(number: number): UndecodedOrder | undefined;
   byFilter(filter: OrderFilter): OrdersPage;
 }
 
@@ -81,17 +79,21 @@ export function prepareOrderQueries(
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
   const rangesOf = periodRangeFinder(database);
-  const withChanges = orderChangesLoader(database);
+  const [selectChanges, decodeChanges] = [orderChangesSelector(database), orderChangesDecoder()];
 
   /**
    * Reads one order. Throws if the order's number was assigned but its row is missing: that is database damage, and
    * must not be reported as "no such order". Order numbers that a restore skipped do not count as assigned.
    */
-  const byNumber = (number: number): OrderState | undefined => {
+  const undecodedByNumber = (number: number): UndecodedOrder | undefined => {
     const row = one.get(number) as OrderColumnsWithNextItem | undefined;
-    if (row !== undefined) return decodeCheckedOrder(row, withChanges);
+    if (row !== undefined) return selectChanges(decodeCheckedOrder(row));
     assert(missingOrder.get({ number }) === undefined, () => `order ${number} is missing`);
     return undefined;
+  };
+  const byNumber = (number: number): OrderState | undefined => {
+    const order = undecodedByNumber(number);
+    return order && decodeChanges(order);
   };
 
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
@@ -152,9 +154,8 @@ export function prepareOrderQueries(
     const conditions = conditionLists({ ...filter, after: after as OrderNumber });
     if (conditions.length === 0) {
       for (const row of newest.iterate(after, before)) {
-        const state = decodeCheckedOrder(row as OrderColumnsWithNextItem, (found) =>
-          matchesFilter(found.order, filter) ? withChanges(found) : found,
-        );
+        const found = decodeCheckedOrder(row as OrderColumnsWithNextItem);
+        const state = matchesFilter(found.order, filter) ? decodeChanges(selectChanges(found)) : found;
         yield { number: state.order.number, state };
       }
       return;
@@ -167,6 +168,7 @@ export function prepareOrderQueries(
 
   return {
     byNumber,
+    undecodedByNumber,
     // Read each page in one transaction, because the writer may meanwhile merge the sorted runs of the order index.
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);

@@ -42,7 +42,7 @@ export function prepareQueries(database: Database.Database) {
     orders: orders.byFilter,
     changes: prepareChangeQuery(database, orders.byNumber),
     revenue: revenueQuery(database),
-    ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
+    ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.undecodedByNumber),
     journalRows: (positions: readonly number[]) =>
       positions.map((position) => {
         const row = journalRow.get(position) as JournalColumns | undefined;

@@ -46,6 +46,7 @@ import { AsyncMutex } from "./async-mutex.ts";
 import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
 import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
+import { unreadableRowsFailure } from "./file/unreadable-rows.ts";
 import { KnownIdempotencyKeys } from "./indexes/known-keys.ts";
 import { ListReader } from "./list-reader.ts";
 import { readOrders, readOrdersByNumber } from "./order-reads.ts";
@@ -54,6 +55,7 @@ import { ScrubThreads } from "./scrub-threads.ts";
 import { SnapshotPool } from "./snapshots.ts";
 import { type ReadThread, startReaderThread, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
+import { orderChangesDecoder, type UndecodedOrder } from "./tables/order-changes.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
@@ -141,6 +143,7 @@ export class SqliteStore implements Store {
   readonly #scrubs = new ScrubThreads();
   /** Serialises the searches of a large write buffer. */
   readonly #bufferSearchTurns = new AsyncMutex();
+  readonly #decodeOrder = orderChangesDecoder();
 
   readonly #buffer = new WriteBuffer();
   #storedKeyFilter = this.#createKeyFilter();
@@ -318,9 +321,23 @@ export class SqliteStore implements Store {
   }
 
   async order(number: OrderNumber): Promise<OrderState | undefined> {
-    const read = (numbers: readonly OrderNumber[]) => this.#reader.call("ordersNumbered", numbers);
+    const read = (numbers: readonly OrderNumber[]) =>
+      this.#reader.call("ordersNumbered", numbers).then(this.#decodeOrders);
     return (await readOrdersByNumber(this.#buffer, read, [number]))[0];
   }
+
+  /** Decodes the orders that a reader thread has sent. A damaged row fails the store, as it does in that thread. */
+  readonly #decodeOrders = (
+    orders: readonly (UndecodedOrder | undefined)[],
+  ): readonly (OrderState | undefined)[] => {
+    try {
+      return orders.map((order) => order && this.#decodeOrder(order));
+    } catch (error) {
+      const damage = unreadableRowsFailure(storeFile(this.#options.dir), error);
+      this.fail(damage);
+      throw damage;
+    }
+  };
 
   /**
    * Reads a page of orders. A filtered search must decode the orders in the write buffer, and does so on the main
@@ -375,7 +392,7 @@ export class SqliteStore implements Store {
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
     const read = (older: readonly OrderNumber[]) =>
-      this.#readToApply((thread) => thread.call("ordersNumbered", older));
+      this.#readToApply((thread) => thread.call("ordersNumbered", older)).then(this.#decodeOrders);
     return readOrdersByNumber(this.#buffer, read, numbers);
   }
 

@@ -250,6 +250,17 @@ describe("a damaged SQLite store", () => {
     assert.ok(existsSync(mark()));
   });
 
+  for (const method of ["order", "ordersNumbered"] as const)
+    it(`\`${method}\` treats an unparsable event of an order as damage, and stops the replica`, async () => {
+      await createFilledDatabase(scratch, 50);
+      alter("UPDATE journal SET entries = '[{' WHERE position = (SELECT min(position) FROM journal)");
+      alter("INSERT OR IGNORE INTO order_events SELECT 3, min(position) FROM journal");
+      const store = await scratch.open();
+      const read = method === "order" ? store.order(orderNumber(3)) : store.ordersNumbered([orderNumber(3)]);
+      await assert.rejects(read, failsWithWrongData(/its rows cannot be read/));
+      assert.ok(existsSync(mark()));
+    });
+
   it("the store treats a missing order row as damage, and stops the replica", async () => {
     await createFilledDatabase(scratch, 50);
     alter("DELETE FROM orders WHERE number = 3");

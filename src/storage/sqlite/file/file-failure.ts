@@ -5,6 +5,7 @@ import Database from "better-sqlite3";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import { StoreDamage } from "./damage.ts";
 import type { ThreadReport } from "./thread-messages.ts";
+import { unreadableRowsFailure } from "./unreadable-rows.ts";
 
 /** An I/O error is attributed to a full disk if fewer than this many bytes are free. */
 const freeBytesMin = 1024 * 1024;
@@ -30,8 +31,7 @@ export function toStoreFailure(file: string, error: unknown, opening: boolean): 
  */
 export function toReadFailure(file: string, error: unknown, opening: boolean): OperatingFailure {
   const failure = toStoreFailure(file, error, opening);
-  if (failure instanceof OperatingFailure) return failure;
-  return new StoreDamage(`${file} is damaged: its rows cannot be read (${String(failure)})`, failure);
+  return failure instanceof OperatingFailure ? failure : unreadableRowsFailure(file, failure);
 }
 
 /**

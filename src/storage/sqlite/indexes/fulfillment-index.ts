@@ -8,7 +8,8 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { type FulfillmentState, fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
-import { orderChangesLoader, type StateBounds } from "../tables/tables.ts";
+import { orderChangesLoader } from "../tables/order-changes.ts";
+import type { StateBounds } from "../tables/tables.ts";
 import type { DescendingList } from "./intersect-descending.ts";
 import { iterateInChunks, mergeDescending, numbersPerChunk } from "./order-finder.ts";
 

@@ -22,7 +22,8 @@ import {
   type OrderStateColumns,
   orderStateFromColumns,
 } from "../tables/columns.ts";
-import { orderChangesLoader, type StateBounds } from "../tables/tables.ts";
+import { orderChangesLoader } from "../tables/order-changes.ts";
+import type { StateBounds } from "../tables/tables.ts";
 import type { RevenueWatermark } from "./revenue-tables.ts";
 
 /**

@@ -13,7 +13,7 @@ import { type FindOrders, orderFinder } from "../indexes/order-finder.ts";
 import { forEachIndexHash } from "../indexes/order-hashes.ts";
 import { type IndexRun, liveRunsReader, runSearcher } from "../indexes/sorted-runs.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "../tables/columns.ts";
-import { orderChangesLoader } from "../tables/tables.ts";
+import { orderChangesLoader } from "../tables/order-changes.ts";
 import { type Check, checkInRanges } from "./check.ts";
 
 export const checkOrderIndexes: Check = (database, bounds, pace) => {

@@ -3,7 +3,6 @@
  * error, which the caller reports as damage (see `reader-worker.ts`).
  */
 
-import { isDeepStrictEqual } from "node:util";
 import type Database from "better-sqlite3";
 import { present } from "../../../lib/assert.ts";
 import { type Hash128, parseHash } from "../../../lib/hash128.ts";
@@ -17,10 +16,8 @@ import {
   ticks,
 } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { orderEventsIn } from "../../../market/changes/event-changes.ts";
-import { changesAsOf, returnsIn, withLaterChanges } from "../../../market/changes/order-changes.ts";
+import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
-import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import type { Counters } from "../../../market/values/counters.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../../store/row-ranges.ts";
@@ -41,6 +38,7 @@ import {
   orderFromColumns,
   orderStateFromColumns,
 } from "./columns.ts";
+import { orderChangesLoader } from "./order-changes.ts";
 
 export interface StateColumns {
   readonly log_index: number;
@@ -213,49 +211,6 @@ export function* readErasuresAfter(database: Database.Database, position: number
 }
 
 const answersJoinBatchesSql = "answers LEFT JOIN batches USING (position)";
-
-/** How many decoded erasures a loader keeps. Beyond that, it forgets them all. */
-const cachedErasuresMax = 64;
-
-/**
- * Returns a function that decodes the order events in a journal row. It caches erasures, because up to 500 orders share
- * such a row. It compares the stored text too, since a failed copy of the state may have had another row there.
- */
-function orderEventDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
-  const erasures = new Map<
-    number,
-    { readonly row: JournalColumns; readonly events: readonly OrderEvent[] }
-  >();
-  return (row) => {
-    const cached = erasures.get(row.position);
-    if (cached !== undefined && isDeepStrictEqual(cached.row, row)) return cached.events;
-    const events = orderEventsIn([journalFromColumns(row)]);
-    if (events.length > 1 && events[0]?.kind === "payment-erased") {
-      if (erasures.size === cachedErasuresMax) erasures.clear();
-      erasures.set(row.position, { row, events });
-    }
-    return events;
-  };
-}
-
-/** Returns a function that adds an order's returns and events to its state. */
-export function orderChangesLoader(database: Database.Database): (state: OrderState) => OrderState {
-  const select = database.prepare(
-    "SELECT journal.* FROM returns CROSS JOIN journal USING (position) WHERE number = +? ORDER BY returns.position",
-  );
-  const selectEvents = database.prepare(
-    "SELECT journal.* FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
-  );
-  const eventsIn = orderEventDecoder();
-  return (state) => {
-    const rows = (select.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
-    const journal = selectEvents.all(state.order.number) as JournalColumns[];
-    const events = journal.flatMap((row) =>
-      eventsIn(row).filter(({ order }) => order === state.order.number),
-    );
-    return withLaterChanges(state, { returns: returnsIn(rows), events });
-  };
-}
 
 /**
  * Yields all orders that existed within the bounds `extent`, each in the state that it had at the log position
