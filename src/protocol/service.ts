@@ -144,9 +144,10 @@ export const minProtocolFor = {
   wake: 5,
   awaited: 6,
   traced: 6,
+  waitingListWork: 7,
 } as const;
 
-export const latestProtocol = minProtocolFor.awaited;
+export const latestProtocol = minProtocolFor.waitingListWork;
 
 /** Replica → front-end: says who the leader is. It is sent after connecting, and whenever one of its fields changes. */
 const leadership = record("a message", {

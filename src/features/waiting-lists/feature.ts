@@ -32,9 +32,9 @@ import { checkTermsOfSale } from "../orders/check-terms-of-sale.ts";
 import { copyReferenceAndCustomer } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
+import { estimateListWork, listWorkQuery } from "./list-work.ts";
 import { checkWithheldUnits, itemsWithOffersDue, makeOffers } from "./offers.ts";
 import { pausedOffersStatusMessages, pauseQuery, pauseTable, setOffersCommand } from "./pause.ts";
-import { estimateListWork } from "./policies.ts";
 import { entriesOfCustomer, findEntry, placeInWaitingList, waitingListQueries } from "./queries.ts";
 import { dropObsoleteEntries, isEvictable, removeEntries, removeEntry } from "./removal.ts";
 import {
@@ -212,7 +212,7 @@ export const waitingLists = {
   rules: waitingListRules,
   tables: [waitingListTable, pauseTable],
   commands: [joinCommand, leaveCommand, makeOffersCommand, setOffersCommand, removeEntries],
-  queries: [...waitingListQueries, pauseQuery],
+  queries: [...waitingListQueries, pauseQuery, listWorkQuery],
   settings: waitingListSettings,
   tick: { changes: [waitingListLeft], affects: affectsNoItems, run: dropObsoleteEntries },
   paused: pausedOffersStatusMessages,

@@ -4,37 +4,19 @@ import { equalHash } from "../../lib/hash128.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy, StockReleaseHandler } from "../../market/core/policy.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
-import { type Market, rowsOf, tableIndexOf } from "../../market/state/market.ts";
+import { rowsOf, tableIndexOf } from "../../market/state/market.ts";
 import { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { LatePaymentCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
 import { extraTickPerHold, holdsTable } from "../holds/tables.ts";
-import { policiesFromUnitsCheck, takenLines, type UnitsRequest } from "../holds/taken-lines.ts";
+import { policiesFromUnitsCheck } from "../holds/taken-lines.ts";
 import { isReservedForSaleQueue } from "../waiting-room/gate.ts";
+import { estimateListWork } from "./list-work.ts";
 import { checkWithheldUnits, makeOffers, waitlistedItemsUsing } from "./offers.ts";
 import { removeEntry } from "./removal.ts";
 import { holdOffered, waitingListLeft } from "./replies.ts";
 import { waitingListTable } from "./tables.ts";
-
-/**
- * Searching this many waiting lists counts as one unit of work. That is enough to keep log entries short. With the real
- * cost, a batch's orders could fill the leader's queue, because front-ends send them without knowing of the lists.
- */
-const listsPerWorkUnit = 20;
-
-/** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
-export function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
-  const lists = tableIndexOf(market, waitingListTable).byItem.size;
-  if (side === "sell" || lists < listsPerWorkUnit) return 0;
-  const stocks = takenLines(market, lines).flatMap(({ item }) =>
-    stocksTakenPerUnit(item).map(({ id }) => id),
-  );
-  let bundles = 0;
-  for (const id of new Set(stocks)) bundles += market.users.get(id)?.size ?? 0;
-  return Math.floor(Math.min(bundles, lists) / listsPerWorkUnit);
-}
 
 /**
  * Policies that give waiting lists priority: other buyers may not take units that could be offered to a waiting

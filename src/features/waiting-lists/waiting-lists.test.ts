@@ -252,7 +252,7 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
   assert.deepEqual([...checked], ["pair 0"]);
 });
 
-test("the waiting lists that an order may have to search count towards the size of a log entry, but not of a batch", () => {
+test("the waiting lists that an order may have to search count towards the size of a log entry, but not towards the limit of a batch", () => {
   const { shop, id, join } = soldOutShop(latestRules);
   for (let item = 11; item <= 50; item++)
     shop.runOne({ kind: "edit-item", id: id(), item: byId(item), uses: usesOf([1]) });

@@ -120,6 +120,12 @@ const samples: readonly Sample[] = [
     "01020f0107",
   ),
   sample(
+    readRequests,
+    singleReadRequest({ kind: "waiting-list-work", orders: new Uint8Array([7]) }),
+    17,
+    "0102700107",
+  ),
+  sample(
     service.readReplies,
     [
       { kind: "rows", correlationId: 1, position: position(9), more: false, rows: sampleRows },

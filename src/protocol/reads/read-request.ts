@@ -246,6 +246,7 @@ export const readRequests = frame(17, listUntilEnd(readRequest));
 /** Whether a replica with this protocol version can decode the request, if necessary after `downgradeToVersion1`. */
 export function isSupportedByProtocol({ query }: ReadRequest, protocol: number): boolean {
   if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= minProtocolFor.parts;
+  if (query.kind === "waiting-list-work") return protocol >= minProtocolFor.waitingListWork;
   const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
   return !isReport || protocol >= minProtocolFor.reports;
 }

@@ -9,6 +9,7 @@
 import type { EncodedOrders } from "../../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../../lib/codec.ts";
 import type { Query } from "../../../../protocol/reads/read-request.ts";
+import { minProtocolFor } from "../../../../protocol/service.ts";
 import { tryReadRows } from "../../../http/reads/decoding.ts";
 import { type HttpContext, recordWait, sentIdempotencyKey } from "../../../http/request/http-context.ts";
 import { batchLimits } from "../../../http/request/limits.ts";
@@ -19,8 +20,8 @@ import { identifyRequest } from "../../../http/writes/request-identity.ts";
 const integerCodec = varint();
 
 /**
- * Increases each order's estimated processing cost to account for bundle components and stock locations. Resolves to an
- * error if the batch must be refused.
+ * Increases each order's estimated processing cost to account for bundle components, stock locations and waiting lists.
+ * Resolves to an error if the batch must be refused.
  */
 export async function addStockCostEstimates(
   context: ChangeContext,
@@ -56,7 +57,28 @@ export async function addStockCostEstimates(
       place++;
     }
   }
+  await addWaitingListCosts(context, http, orders, deadlineMs);
   return undefined;
+}
+
+/**
+ * An order searches the waiting lists of all bundles that share its stock. That cost makes the batch's parts smaller, so
+ * that other orders can pass between them. It is no reason to refuse the batch, whose sender cannot know of the lists.
+ */
+async function addWaitingListCosts(
+  context: ChangeContext,
+  http: HttpContext,
+  orders: EncodedOrders,
+  deadlineMs: number,
+): Promise<void> {
+  if (!context.replicas.understand(minProtocolFor.waitingListWork)) return;
+  for (let place = 0; place < orders.count; ) {
+    const { to } = orders.partFrom(place, context.batchWindow.partWork);
+    const query = { kind: "waiting-list-work", orders: orders.bodies(place, to) } as const;
+    const added = await askLeader(context, http, query, "stale", deadlineMs);
+    if (!added?.length) return;
+    for (const more of added) orders.addWork(place++, more);
+  }
 }
 
 function batchTooCostlyProblem(fitting: number): Problem {

@@ -1,0 +1,92 @@
+/** The law: waiting lists decide how a batch is divided, and never whether it is accepted. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { testSeed } from "../../../../../scripts/test-seed.ts";
+import { goods, named, openShop, order, requestIdInSession } from "../../../../app/fixture.test-support.ts";
+import { latestRules, schema } from "../../../../app/schema.ts";
+import { EncodedOrders } from "../../../../features/orders/encoded-orders.ts";
+import { integerBetween, seededRandom } from "../../../../lib/random.ts";
+import { encodeRows } from "../../../../protocol/reads/pages.ts";
+import { isSupportedByProtocol } from "../../../../protocol/reads/read-request.ts";
+import { latestProtocol, minProtocolFor } from "../../../../protocol/service.ts";
+import { batchLimits } from "../../../http/request/limits.ts";
+import { addStockCostEstimates } from "./batch-work.ts";
+
+const partWork = 250;
+
+/** A shop in which `lists[i]` sold-out bundles with a waiting list use the item `box-i`. */
+function shopWithLists(lists: readonly number[]) {
+  const { restock: _, ...definition } = goods;
+  const boxes = lists.map((_, i) => ({ name: `box-${i}`, priceMinor: 5, quantity: 10 }));
+  const shop = openShop({ ...definition, items: boxes }, latestRules);
+  let sequence = 0;
+  for (const [box, count] of lists.entries())
+    for (let i = 0; i < count; i++) {
+      const name = `gift-${box}-${i}`;
+      const uses = [{ item: { kind: "name", name: `box-${box}` }, units: 1 }] as const;
+      const item = { name, priceMinor: 5, quantity: 0, uses };
+      shop.runOne({ kind: "add-item", id: requestIdInSession(sequence++), item });
+      const joined = shop.runOne({
+        ...{ kind: "join-waiting-list", id: requestIdInSession(sequence++), item: { kind: "name", name } },
+        ...{ quantity: 1, customer: name, ticks: 9, hold: [sequence, 0, 0, 0] },
+      });
+      assert.notEqual(joined.kind, "refused");
+    }
+  return shop;
+}
+
+/** Estimates a batch with one order for each of `boxes`, against a leader of this protocol version. */
+async function estimate(shop: ReturnType<typeof openShop>, boxes: readonly number[], protocol: number) {
+  const orders = new EncodedOrders();
+  for (const box of boxes) orders.add(order(requestIdInSession(0), "buy", named(`box-${box}`, 1)));
+  const asked: string[] = [];
+  const replicas = {
+    hasParts: true,
+    admission: () => "open",
+    understand: (needed: number) => protocol >= needed,
+    ask(query, _freshness, _recipient, _deadlineMs, answer) {
+      assert.ok(isSupportedByProtocol({ query } as never, protocol));
+      asked.push(query.kind);
+      const { run, row } = schema.queries.find(({ name }) => name === query.kind) ?? assert.fail();
+      answer({ kind: "rows", ...encodeRows(run(shop.market, query), row.write) });
+    },
+  };
+  const context = { now: () => 0, replicas, batchWindow: { partWork } };
+  const http = { now: () => 0, request: { headers: {}, rawHeaders: [] } };
+  const problem = await addStockCostEstimates(context as never, http as never, orders, 1);
+  return { orders, problem, asked };
+}
+
+test("no part of a batch searches many waiting lists, wherever its costly orders are", async () => {
+  const random = seededRandom(testSeed);
+  for (let round = 0; round < 5; round++) {
+    const lists = [0, integerBetween(random, 1, 60), integerBetween(random, 400, 600)];
+    const cheapOrders = new Array(integerBetween(random, 0, 200)).fill(0);
+    const boxes = [...cheapOrders, ...Array.from({ length: 300 }, () => integerBetween(random, 0, 2))];
+    const { orders, problem } = await estimate(shopWithLists(lists), boxes, latestProtocol);
+    assert.equal(problem, undefined);
+    for (let from = 0; from < boxes.length; ) {
+      const { to } = orders.partFrom(from, partWork);
+      const searched = boxes.slice(from, to - 1).reduce((sum, box) => sum + lists[box], 0);
+      assert.ok(searched < 20 * partWork, `orders ${from} to ${to} search ${searched} of the lists ${lists}`);
+      from = to;
+    }
+  }
+});
+
+test("a batch is accepted even if its waiting lists take it beyond the limit", async (t) => {
+  const { work } = batchLimits;
+  t.after(() => Object.assign(batchLimits, { work }));
+  Object.assign(batchLimits, { work: 1_000 });
+  const { orders, problem } = await estimate(shopWithLists([400]), new Array(100).fill(0), latestProtocol);
+  assert.equal(problem, undefined);
+  assert.ok(orders.work > 1_000);
+});
+
+test("an older leader is not asked about waiting lists, and one with few lists only once", async () => {
+  const boxes = new Array(500).fill(0);
+  const questions = async (lists: number, protocol: number) =>
+    (await estimate(shopWithLists([lists]), boxes, protocol)).asked.filter((kind) => kind !== "stock-work");
+  assert.deepEqual(await questions(100, minProtocolFor.waitingListWork - 1), []);
+  assert.deepEqual(await questions(19, latestProtocol), ["waiting-list-work"]);
+});
