@@ -13,7 +13,7 @@ import {
 } from "../request/http-context.ts";
 import { readJson } from "../request/json-body.ts";
 import type { WriteOutcomeCounts } from "../request/metrics.ts";
-import type { SubmissionCallback } from "../services/replica-client.ts";
+import type { SubmissionCallback, SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
   type ChangeResult,
@@ -60,6 +60,15 @@ export interface AnswerOptions extends Pick<ViewContext, "showOrder"> {
   readonly showCurrentOrder?: OrderView;
 }
 
+/**
+ * Rendering a reply of this many bytes, such as an order with hundreds of taxes or refunds, can block the front-end for
+ * 100 ms. Other orders have just waited for the replicas to apply that change, so a pause lets their replies pass first.
+ */
+const longReply = { bytes: 32 * 1024, pauseMs: 50 } as const;
+
+const pauseBeforeRenderingMs = ({ outcome }: SubmissionResult): number =>
+  outcome.kind === "reply" && outcome.reply.length >= longReply.bytes ? longReply.pauseMs : 0;
+
 export function submitChange(
   context: ChangeContext,
   http: HttpContext,
@@ -67,7 +76,7 @@ export function submitChange(
   createCommand: CommandFactory,
   answering: AnswerOptions = {},
 ): void {
-  const { delayMs = 0, showCurrentOrder, readFields } = answering;
+  const { showCurrentOrder, readFields } = answering;
   const nowMs = context.now();
   const identity = identifyRequest(context, http, nowMs, "single");
   if ("status" in identity) return rejectChange(context, http, identity, counts, 1);
@@ -75,6 +84,7 @@ export function submitChange(
   const settled: SubmissionCallback = (settlement, settledMs) => {
     context.changeMonitor.recordLatency(settledMs, settledMs - nowMs);
     recordWait(http, "commit", nowMs, settledMs);
+    const delayMs = Math.max(answering.delayMs ?? 0, pauseBeforeRenderingMs(settlement));
     let isReading = false;
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
