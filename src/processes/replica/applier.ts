@@ -15,7 +15,7 @@ import type { ApplyResult, Batch } from "../../market/core/apply.ts";
 import { type Market, replaceMarketState } from "../../market/state/market.ts";
 import type { StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { TurnWorkBudget, workPerExtraStockSource } from "../../market/values/work.ts";
+import { TurnWorkBudget, workPerExtraStockSource, workPerTurn } from "../../market/values/work.ts";
 import { EntryError } from "../../protocol/crash.ts";
 import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
@@ -91,6 +91,10 @@ interface DecodedEntry {
 }
 
 const emptyList: readonly never[] = [];
+
+/** Whether the entry is one command that takes a whole turn of the event loop or longer, such as a count of 5,000 items. */
+const isLongCommand = ({ batch, work }: DecodedEntry): boolean =>
+  batch?.commands.length === 1 && work >= workPerTurn;
 
 export class Applier {
   readonly #owner: ApplierOwner;
@@ -176,6 +180,9 @@ export class Applier {
         decoded.push(one);
         if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
       }
+      const [first, last] = [decoded.at(0), decoded.at(-1)];
+      assert(first !== undefined && last !== undefined, "the log delivered an empty batch of entries");
+      if (decoded.some(isLongCommand) && last.index >= log.commitIndex) await pace.pauseBeforeLongCommand();
       const known = await loadRowsForEntries(this.#owner, decoded);
       let batchWork = 0;
       for (const entry of decoded) {
@@ -187,8 +194,6 @@ export class Applier {
         // Let the store catch up on its writes even within a batch, because short entries may produce large rows.
         await store.waitForCapacity();
       }
-      const [first, last] = [decoded.at(0), decoded.at(-1)];
-      assert(first !== undefined && last !== undefined, "the log delivered an empty batch of entries");
       onBatch(first.index, last.index);
       this.#compactLogIfDue();
       await store.waitForCapacity();

@@ -3,7 +3,11 @@
  * Applying each entry at once costs a follower and its catalogs 25 % more processor time, although no client waits for
  * it: a follower acknowledges an entry as soon as it is on disk. So a follower that has caught up pauses briefly,
  * unless a reader waits for its state. That saves about 7 % of a whole market's processor time.
+ *
+ * A follower acknowledges nothing while it applies a long command. If all did that at once, orders would wait, and the
+ * leader might step down. So they pause before such a command, each for a different time.
  */
+import type { ReplicaId } from "../../lib/units.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 
 /**
@@ -16,13 +20,20 @@ export const applyPauseMs = 20;
  * estimated cost (market/values/work.ts), because still larger batches would save nothing.
  */
 const minWorkToSkipPause = workPerTurn / 2;
+/**
+ * Followers take turns with a long command, by their ids. Three turns leave a majority of three, five or seven replicas
+ * free, if their ids are consecutive. Otherwise two followers may share a turn.
+ */
+const longCommandTurns = { count: 3, ms: 200 } as const;
 
 export class ApplyPacer {
+  readonly #id: ReplicaId;
   readonly #isAwaited: () => boolean;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
   /** `isAwaited` returns whether anybody waits for the next entries. Call `endPause` whenever that becomes true. */
-  constructor(isAwaited: () => boolean) {
+  constructor(id: ReplicaId, isAwaited: () => boolean) {
+    this.#id = id;
     this.#isAwaited = isAwaited;
   }
 
@@ -31,9 +42,18 @@ export class ApplyPacer {
    * the estimated cost of the entries just applied.
    */
   pauseAfter(work: number): Promise<void> | undefined {
-    if (work >= minWorkToSkipPause || this.#isAwaited()) return undefined;
+    return work >= minWorkToSkipPause ? undefined : this.#pauseFor(applyPauseMs);
+  }
+
+  /** Like `pauseAfter`, before a command that will block this replica for a whole turn of the event loop or longer. */
+  pauseBeforeLongCommand(): Promise<void> | undefined {
+    return this.#pauseFor(applyPauseMs + (this.#id % longCommandTurns.count) * longCommandTurns.ms);
+  }
+
+  #pauseFor(ms: number): Promise<void> | undefined {
+    if (this.#isAwaited()) return undefined;
     return new Promise((end) => {
-      this.#pause = { timer: setTimeout(() => this.endPause(), applyPauseMs), end };
+      this.#pause = { timer: setTimeout(() => this.endPause(), ms), end };
     });
   }
 

@@ -14,7 +14,7 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import { type Random, seededRandom } from "../../lib/random.ts";
-import type { LogIndex } from "../../lib/units.ts";
+import { type LogIndex, replicaId } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { seedCustomerHashes } from "../../market/tables/packed-rows.ts";
@@ -336,6 +336,7 @@ function createReplica(
     () => replica.leases,
   );
   const replica = new Replica({
+    id: replicaId(config.id),
     log: context.openedLog.log,
     store,
     market,

@@ -20,7 +20,7 @@ import { DecodeError } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { listQueryTimeSlices } from "../../lib/pacing.ts";
-import type { LogIndex, Position, Term } from "../../lib/units.ts";
+import type { LogIndex, Position, ReplicaId, Term } from "../../lib/units.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
 import { integritySince } from "../../market/versions.ts";
@@ -59,6 +59,7 @@ import { RulesUpgrade } from "./rules-upgrade.ts";
 const tickMs = 1_000;
 
 export interface ReplicaOptions {
+  readonly id: ReplicaId;
   readonly log: ReplicatedLog;
   readonly store: Store;
   /**
@@ -138,9 +139,7 @@ const recentHashesMax = 16;
 export class Replica {
   readonly leases: LeaseTable;
   readonly feed: ChangeFeed;
-  readonly pace: ApplyPacer = new ApplyPacer(
-    () => this.#leaderTerm !== undefined || this.#appliedProgress.isAwaited || this.feed.isAwaited,
-  );
+  readonly pace: ApplyPacer;
   readonly #options: ReplicaOptions;
   readonly #log: ReplicatedLog;
   readonly #market: Market;
@@ -184,6 +183,10 @@ export class Replica {
     this.#options = options;
     this.#log = log;
     this.#market = market;
+    this.pace = new ApplyPacer(
+      options.id,
+      () => this.#leaderTerm !== undefined || this.#appliedProgress.isAwaited || this.feed.isAwaited,
+    );
     this.#appliedProgress = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
     this.#lastAnnouncement = this.#currentAnnouncement();
     this.leases = new LeaseTable({
