@@ -23,7 +23,7 @@ import { prepareQueries, type ReaderQueries } from "../../src/storage/sqlite/que
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
 import { scrub } from "../../src/storage/sqlite/scrub.ts";
 import { hashToBlob } from "../../src/storage/sqlite/tables/columns.ts";
-import { orderChangesDecoder } from "../../src/storage/sqlite/tables/order-changes.ts";
+import { decodeOrder } from "../../src/storage/sqlite/tables/undecoded-order.ts";
 import { entriesWriter, openSampleDatabase } from "../../src/storage/sqlite/write-entries.test-support.ts";
 import type { OrderFilter } from "../../src/storage/store/port.ts";
 import { drawFlips, type Flip, flipBit } from "./bit-flips.ts";
@@ -78,7 +78,6 @@ function askEverything(queries: ReaderQueries): Readonly<Record<string, unknown>
     ...holdKeys.flatMap((key) => (key === undefined ? [] : { key })),
     ...numbers.map((order) => ({ order })),
   ];
-  const decodeOrder = orderChangesDecoder();
   const quarterOf = (ms: number): number => Math.floor(ms / 900_000);
   const quarters = new Set(orders.flatMap((order) => [quarterOf(order.at), quarterOf(order.at) + 1]));
   return {

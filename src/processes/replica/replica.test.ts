@@ -61,7 +61,6 @@ function createReplicaGroup(t: TestContext, definition: MarketDefinition = goods
     const { promise: failed, reject } = Promise.withResolvers<never>();
     failed.catch(() => {});
     const replica = new Replica({
-      id,
       log,
       store,
       market: emptyMarket(),

@@ -125,7 +125,6 @@ function createRulesVersion1Group(t: TestContext) {
     const questions: PromiseWithResolvers<number>[] = [];
     const market = emptyMarket();
     const replica = new Replica({
-      id,
       log: logs.join(id),
       store: openMemoryStore(),
       market,

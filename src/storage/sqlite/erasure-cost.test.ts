@@ -9,7 +9,7 @@ import { logIndex, orderNumber, term } from "../../lib/units.ts";
 import { referenceDigest } from "../../market/money/order-payment.ts";
 import { paymentFinder } from "./indexes/payment-index.ts";
 import { Scratch } from "./scratch.test-support.ts";
-import { orderChangesLoader } from "./tables/order-changes.ts";
+import { orderChangesLoader, orderChangesSelector } from "./tables/order-changes.ts";
 
 test("erased orders cause no repeated work", async (t) => {
   const scratch = new Scratch();
@@ -51,6 +51,13 @@ test("erased orders cause no repeated work", async (t) => {
       numbers.map((order) => [{ order, digest: referenceDigest(`p${order}`) }]),
     );
     assert.equal(parse.mock.callCount(), 2);
+  });
+  await t.test("a reader thread sends each order with its own event only", () => {
+    const select = orderChangesSelector(database);
+    for (const state of states) {
+      const { order, events } = present(state, "an order");
+      assert.deepEqual(select({ order, cancellation: undefined }).events, events);
+    }
   });
   await t.test("their fulfillment is not computed again", () => {
     const changed = database.prepare("SELECT changed FROM order_fulfillment").pluck().all();

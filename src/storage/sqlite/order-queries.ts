@@ -18,7 +18,8 @@ import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { refundFinder } from "./indexes/refund-finder.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
-import { orderChangesDecoder, orderChangesSelector, type UndecodedOrder } from "./tables/order-changes.ts";
+import { orderChangesSelector } from "./tables/order-changes.ts";
+import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
 
 /**
  * Selects orders together with the market's next unused item id, which is used to check that the orders' items exist.
@@ -79,7 +80,7 @@ export function prepareOrderQueries(
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
   const rangesOf = periodRangeFinder(database);
-  const [selectChanges, decodeChanges] = [orderChangesSelector(database), orderChangesDecoder()];
+  const selectChanges = orderChangesSelector(database);
 
   /**
    * Reads one order. Throws if the order's number was assigned but its row is missing: that is database damage, and
@@ -93,7 +94,7 @@ export function prepareOrderQueries(
   };
   const byNumber = (number: number): OrderState | undefined => {
     const order = undecodedByNumber(number);
-    return order && decodeChanges(order);
+    return order && decodeOrder(order);
   };
 
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
@@ -155,7 +156,7 @@ export function prepareOrderQueries(
     if (conditions.length === 0) {
       for (const row of newest.iterate(after, before)) {
         const found = decodeCheckedOrder(row as OrderColumnsWithNextItem);
-        const state = matchesFilter(found.order, filter) ? decodeChanges(selectChanges(found)) : found;
+        const state = matchesFilter(found.order, filter) ? decodeOrder(selectChanges(found)) : found;
         yield { number: state.order.number, state };
       }
       return;

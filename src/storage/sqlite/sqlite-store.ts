@@ -55,7 +55,7 @@ import { ScrubThreads } from "./scrub-threads.ts";
 import { SnapshotPool } from "./snapshots.ts";
 import { type ReadThread, startReaderThread, type WriteThread } from "./store-thread.ts";
 import { putHash } from "./tables/columns.ts";
-import { orderChangesDecoder, type UndecodedOrder } from "./tables/order-changes.ts";
+import { decodeOrder, type UndecodedOrder } from "./tables/undecoded-order.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
@@ -143,7 +143,6 @@ export class SqliteStore implements Store {
   readonly #scrubs = new ScrubThreads();
   /** Serialises the searches of a large write buffer. */
   readonly #bufferSearchTurns = new AsyncMutex();
-  readonly #decodeOrder = orderChangesDecoder();
 
   readonly #buffer = new WriteBuffer();
   #storedKeyFilter = this.#createKeyFilter();
@@ -331,7 +330,7 @@ export class SqliteStore implements Store {
     orders: readonly (UndecodedOrder | undefined)[],
   ): readonly (OrderState | undefined)[] => {
     try {
-      return orders.map((order) => order && this.#decodeOrder(order));
+      return orders.map((order) => order && decodeOrder(order));
     } catch (error) {
       const damage = unreadableRowsFailure(storeFile(this.#options.dir), error);
       this.fail(damage);

@@ -1,0 +1,27 @@
+/**
+ * The form in which a reader thread sends an order. A long history has tens of thousands of objects, and cloning them
+ * would block the main thread for longer than decoding their journal rows does.
+ */
+
+import { orderEventsIn } from "../../../market/changes/event-changes.ts";
+import { returnsIn, withLaterChanges } from "../../../market/changes/order-changes.ts";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { type JournalColumns, journalFromColumns } from "./columns.ts";
+
+export interface UndecodedOrder {
+  readonly state: OrderState;
+  readonly returns: readonly JournalColumns[];
+  /** An erasure is given as this order's own event, because its row has those of up to 500 orders. */
+  readonly events: readonly (JournalColumns | OrderEvent)[];
+}
+
+/** Decodes an order's returns and events, and adds them to its state. Throws if a row is damaged. */
+export function decodeOrder({ state, returns, events }: UndecodedOrder): OrderState {
+  return withLaterChanges(state, {
+    returns: returnsIn(returns.map(journalFromColumns)),
+    events: events
+      .flatMap((each) => ("entries" in each ? orderEventsIn([journalFromColumns(each)]) : each))
+      .filter(({ order }) => order === state.order.number),
+  });
+}
