@@ -247,9 +247,10 @@ test("an order that is refunded while it waits behind a large one is not shipped
   for (const { name } of uses) await add(name, { quantity: 5_000, requiresShipping: true });
   for (const { name } of lines) await add(name, { uses });
   await ok("POST /orders", { lines });
-  await ok("POST /orders", { name: "Part0", quantity: 1 });
+  for (let i = 0; i < 2; i++) await ok("POST /orders", { name: "Part0", quantity: 1 });
   const rows = Array.from({ length: 90 }, (_, i) => `0,DHL ${i},0,1`);
-  const body = ["order,tracking,line,quantity", ...rows, "1,LATE,0,1"].join("\n");
+  // The first order is read alone, and the other two together.
+  const body = ["order,tracking,line,quantity", "2,EARLY,0,1", ...rows, "1,LATE,0,1"].join("\n");
   const imported = world.get("/to-ship/import", { method: "POST", body });
   while ((await ok("GET /orders/0")).fulfillments === undefined);
   await ok("POST /orders/1/refunds", { refundMinor: 100 });

@@ -334,10 +334,12 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
     Promise.all(listed.map(async (each) => ({ ...each, state: await reads.order(each.order) }))).catch(
       interrupt,
     );
-  while (orders.length > 0) {
-    const group = await read(orders.splice(0, concurrentOrdersMax).map(([order, rows]) => ({ order, rows })));
+  for (let count = 1; orders.length > 0; ) {
+    const group = await read(orders.splice(0, count).map(([order, rows]) => ({ order, rows })));
     // Large orders take turns, because buyers' orders would wait behind all the parcels that are submitted together.
     const workOf = ({ rows, state }: ListedOrder): number => rows.length * workPerParcel(state);
+    // Reading many large orders at once would block a replica, so read more only while they prove small.
+    count = sum(group.map(workOf)) > workPerTurn ? 1 : Math.min(2 * count, concurrentOrdersMax);
     for (const slice of slicesOfWork(group, workOf, workPerTurn)) {
       // An order that has waited for its turn may have been refunded meanwhile.
       const current = slice[0] === group[0] ? slice : await read(slice);
