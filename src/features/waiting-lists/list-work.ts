@@ -13,9 +13,11 @@ import { waitingListTable } from "./tables.ts";
  */
 const listsPerWorkUnit = 20;
 
+const countLists = (market: Market): number => tableIndexOf(market, waitingListTable).byItem.size;
+
 /** Estimates the cost of searching the waiting lists of all bundles that share stock with these lines. */
 export function estimateListWork(market: Market, { lines, side }: UnitsRequest): number {
-  const lists = tableIndexOf(market, waitingListTable).byItem.size;
+  const lists = countLists(market);
   if (side === "sell" || lists < listsPerWorkUnit) return 0;
   const stocks = takenLines(market, lines).flatMap(({ item }) =>
     stocksTakenPerUnit(item).map(({ id }) => id),
@@ -35,7 +37,7 @@ export const listWorkQuery = query({
   fields: { orders: bytes },
   row: varint(),
   run: (market, { orders }) =>
-    tableIndexOf(market, waitingListTable).byItem.size < listsPerWorkUnit
+    countLists(market) < listsPerWorkUnit
       ? []
       : decodeOrderRequests(orders).map((order) => estimateListWork(market, order)),
 });

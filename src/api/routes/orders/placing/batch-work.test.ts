@@ -1,4 +1,4 @@
-/** The law: waiting lists decide how a batch is divided, and never whether it is accepted. */
+/** The law: waiting lists decide how a batch is divided, and count towards no limit. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../../../../scripts/test-seed.ts";
@@ -7,10 +7,9 @@ import { latestRules, schema } from "../../../../app/schema.ts";
 import { EncodedOrders } from "../../../../features/orders/encoded-orders.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
 import { encodeRows } from "../../../../protocol/reads/pages.ts";
-import { isSupportedByProtocol } from "../../../../protocol/reads/read-request.ts";
+import { isSupportedByProtocol, type Query } from "../../../../protocol/reads/read-request.ts";
 import { latestProtocol, minProtocolFor } from "../../../../protocol/service.ts";
-import { batchLimits } from "../../../http/request/limits.ts";
-import { addStockCostEstimates } from "./batch-work.ts";
+import { addWaitingListCosts } from "./batch-work.ts";
 
 const partWork = 250;
 
@@ -42,9 +41,8 @@ async function estimate(shop: ReturnType<typeof openShop>, boxes: readonly numbe
   const asked: string[] = [];
   const replicas = {
     hasParts: true,
-    admission: () => "open",
     understand: (needed: number) => protocol >= needed,
-    ask(query, _freshness, _recipient, _deadlineMs, answer) {
+    ask(query: Query, _freshness: never, _to: never, _deadlineMs: never, answer: (found: object) => void) {
       assert.ok(isSupportedByProtocol({ query } as never, protocol));
       asked.push(query.kind);
       const { run, row } = schema.queries.find(({ name }) => name === query.kind) ?? assert.fail();
@@ -52,9 +50,9 @@ async function estimate(shop: ReturnType<typeof openShop>, boxes: readonly numbe
     },
   };
   const context = { now: () => 0, replicas, batchWindow: { partWork } };
-  const http = { now: () => 0, request: { headers: {}, rawHeaders: [] } };
-  const problem = await addStockCostEstimates(context as never, http as never, orders, 1);
-  return { orders, problem, asked };
+  const batch = { work: orders.work, unfinishedWork: orders.work, startedMs: 0, deadlineMs: 1 };
+  await addWaitingListCosts(context as never, { now: () => 0 } as never, orders, batch);
+  return { orders, batch, asked };
 }
 
 test("no part of a batch searches many waiting lists, wherever its costly orders are", async () => {
@@ -63,8 +61,8 @@ test("no part of a batch searches many waiting lists, wherever its costly orders
     const lists = [0, integerBetween(random, 1, 60), integerBetween(random, 400, 600)];
     const cheapOrders = new Array(integerBetween(random, 0, 200)).fill(0);
     const boxes = [...cheapOrders, ...Array.from({ length: 300 }, () => integerBetween(random, 0, 2))];
-    const { orders, problem } = await estimate(shopWithLists(lists), boxes, latestProtocol);
-    assert.equal(problem, undefined);
+    const { orders, batch } = await estimate(shopWithLists(lists), boxes, latestProtocol);
+    assert.partialDeepStrictEqual(batch, { work: 5 * boxes.length, unfinishedWork: orders.work });
     for (let from = 0; from < boxes.length; ) {
       const { to } = orders.partFrom(from, partWork);
       const searched = boxes.slice(from, to - 1).reduce((sum, box) => sum + lists[box], 0);
@@ -74,19 +72,10 @@ test("no part of a batch searches many waiting lists, wherever its costly orders
   }
 });
 
-test("a batch is accepted even if its waiting lists take it beyond the limit", async (t) => {
-  const { work } = batchLimits;
-  t.after(() => Object.assign(batchLimits, { work }));
-  Object.assign(batchLimits, { work: 1_000 });
-  const { orders, problem } = await estimate(shopWithLists([400]), new Array(100).fill(0), latestProtocol);
-  assert.equal(problem, undefined);
-  assert.ok(orders.work > 1_000);
-});
-
 test("an older leader is not asked about waiting lists, and one with few lists only once", async () => {
   const boxes = new Array(500).fill(0);
   const questions = async (lists: number, protocol: number) =>
-    (await estimate(shopWithLists([lists]), boxes, protocol)).asked.filter((kind) => kind !== "stock-work");
+    (await estimate(shopWithLists([lists]), boxes, protocol)).asked;
   assert.deepEqual(await questions(100, minProtocolFor.waitingListWork - 1), []);
   assert.deepEqual(await questions(19, latestProtocol), ["waiting-list-work"]);
 });

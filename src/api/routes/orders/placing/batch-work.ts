@@ -14,14 +14,15 @@ import { tryReadRows } from "../../../http/reads/decoding.ts";
 import { type HttpContext, recordWait, sentIdempotencyKey } from "../../../http/request/http-context.ts";
 import { batchLimits } from "../../../http/request/limits.ts";
 import { notSubmitted, type Problem, problem } from "../../../http/request/problem.ts";
+import type { AdmittedBatch } from "../../../http/services/batch-scheduler.ts";
 import type { ChangeContext } from "../../../http/writes/change-context.ts";
 import { identifyRequest } from "../../../http/writes/request-identity.ts";
 
 const integerCodec = varint();
 
 /**
- * Increases each order's estimated processing cost to account for bundle components, stock locations and waiting lists.
- * Resolves to an error if the batch must be refused.
+ * Increases each order's estimated processing cost to account for bundle components and stock locations. Resolves to an
+ * error if the batch must be refused.
  */
 export async function addStockCostEstimates(
   context: ChangeContext,
@@ -57,27 +58,31 @@ export async function addStockCostEstimates(
       place++;
     }
   }
-  await addWaitingListCosts(context, http, orders, deadlineMs);
   return undefined;
 }
 
 /**
- * An order searches the waiting lists of all bundles that share its stock. That cost makes the batch's parts smaller, so
- * that other orders can pass between them. It is no reason to refuse the batch, whose sender cannot know of the lists.
+ * An order searches the waiting lists of all bundles that share its stock. This adds that cost to a batch that has begun,
+ * so that its parts become smaller, and other orders can pass between them. The cost counts towards no limit, because
+ * the sender cannot know of the lists.
  */
-async function addWaitingListCosts(
+export async function addWaitingListCosts(
   context: ChangeContext,
   http: HttpContext,
   orders: EncodedOrders,
-  deadlineMs: number,
+  batch: AdmittedBatch,
 ): Promise<void> {
-  if (!context.replicas.understand(minProtocolFor.waitingListWork)) return;
+  const { replicas, batchWindow } = context;
+  if (!replicas.hasParts || !replicas.understand(minProtocolFor.waitingListWork)) return;
   for (let place = 0; place < orders.count; ) {
-    const { to } = orders.partFrom(place, context.batchWindow.partWork);
+    const { to } = orders.partFrom(place, batchWindow.partWork);
     const query = { kind: "waiting-list-work", orders: orders.bodies(place, to) } as const;
-    const added = await askLeader(context, http, query, "stale", deadlineMs);
+    const added = await askLeader(context, http, query, "stale", batch.deadlineMs);
     if (!added?.length) return;
-    for (const more of added) orders.addWork(place++, more);
+    for (const more of added) {
+      orders.addWork(place++, more);
+      batch.unfinishedWork += more;
+    }
   }
 }
 

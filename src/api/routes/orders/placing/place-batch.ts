@@ -33,7 +33,7 @@ import {
 import { withAdmission } from "../../waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";
-import { addStockCostEstimates } from "./batch-work.ts";
+import { addStockCostEstimates, addWaitingListCosts } from "./batch-work.ts";
 import { ordersProblem } from "./place-order.ts";
 
 export function placeBatch(call: Call): void {
@@ -75,6 +75,7 @@ export function placeBatch(call: Call): void {
     });
     if ("status" in identity) return rejectChange(context, http, identity, getOutcomeCounts(call), count);
     const admitted = context.batchWindow.begin(work, startedMs, turnMs);
+    await addWaitingListCosts(context, http, orders, admitted);
     const submission = new BatchSubmission(
       context,
       identity,
