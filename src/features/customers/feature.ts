@@ -51,6 +51,7 @@ const forgetCustomerCommand = command({
     writeSet.all = true;
   },
   work: workPerTurn,
+  isLong: true,
   replies: [],
   refusals: [],
   changes: [customerErased, paymentErased],

@@ -70,6 +70,7 @@ const commitCommand = command({
   later: { code: 170, body: { isDryRun: optional(1, constant(true)), delivery: optional(2, stockDelivery) } },
   affects: (request, writeSet) => (request.isDryRun ? undefined : affectsAllItems(request, writeSet)),
   work: workPerTurn,
+  isLong: true,
   refusals: [...importRefusals, deliveryNameTaken],
   changes: [itemChanged],
   decide: (transaction, request) =>
@@ -96,6 +97,7 @@ const applyCommand = command({
     writeSet.forecast.relinks++;
   },
   work: workPerTurn,
+  isLong: true,
   refusals: [],
   changes: [itemAdded, itemChanged, locationAdded],
   decide: (transaction) => ({ kind: "import", parts: applyImport(transaction) }) as const,

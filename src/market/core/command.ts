@@ -121,6 +121,8 @@ interface CommandDescription<Kind, From, Body, Later, C> {
   due?(market: Market): boolean;
   /** Whether the leader delays this command while the store's write buffer is nearly full. A full one stops all orders. */
   readonly waitsForStore?: boolean;
+  /** Whether applying it can block a replica for 100 ms. Followers then take turns. Its `work` must be `workPerTurn`. */
+  readonly isLong?: boolean;
   /**
    * Called at each clock tick. Returns the fields of a command that the leader should append to the same log entry as
    * the tick, or undefined if none is needed.
@@ -146,6 +148,7 @@ export interface CommandKind<
   isRoutine?(command: C): boolean;
   due?(market: Market): boolean;
   readonly waitsForStore?: boolean;
+  readonly isLong?: boolean;
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }
 

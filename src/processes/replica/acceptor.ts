@@ -96,7 +96,7 @@ function acceptCatalog(connection: Connection, replica: Replica): ConnectionHand
     frame: (kind, body) => {
       if (kind === serviceFrames.awaited.kind && follows) {
         link.waitFor(serviceFrames.awaited.read(body).position);
-        replica.pace.endPause();
+        if (replica.feed.isAwaited) replica.pace.endPause();
         return;
       }
       if (kind !== serviceFrames.follow.kind)

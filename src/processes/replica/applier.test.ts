@@ -22,7 +22,7 @@ for (const [entryMs, expected] of [
       log: { committed: () => [entries] },
       store: { flushed: 0, append: () => (nowMs += entryMs), waitForCapacity: () => undefined },
       applied: new AppliedProgress(logIndex(0), market.position),
-      pace: new ApplyPacer(replicaId(1), () => true),
+      pace: new ApplyPacer(() => true),
       take: () => ({ at, commands: [tick] }),
       onEntry() {
         turns += turn;
@@ -39,7 +39,7 @@ async function applyTimes(
   t: TestContext,
   ids: readonly number[],
   commands: readonly object[],
-  { commitIndex = 1, isAwaited = false } = {},
+  { commitIndex = 1, isAwaited = false, isVoter = true } = {},
 ) {
   let nowMs = 0;
   const times: number[] = [];
@@ -50,7 +50,7 @@ async function applyTimes(
       log: { commitIndex, committed: () => [[{ index: 1, term: 1, payload: [0], token: 1 }]] },
       store: { flushed: 0, append: () => undefined, waitForCapacity: () => undefined },
       applied: new AppliedProgress(logIndex(0), market.position),
-      pace: new ApplyPacer(replicaId(id), () => isAwaited),
+      pace: new ApplyPacer(() => isAwaited, isVoter ? replicaId(id) : undefined),
       take: () => ({ at, commands }),
       onEntry: () => times.push(nowMs),
       onBatch: () => undefined,
@@ -78,9 +78,11 @@ test("while followers apply a long command, the leader of three, five or seven r
     }
 });
 
-test("a replica does not pause before many short commands, while it is behind, or while somebody waits for it", async (t) => {
+test("a replica does not pause before other commands, while it is behind or awaited, or with an external log", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   assert.deepEqual(await applyTimes(t, [2], new Array(5_000).fill(tick)), [0]);
+  assert.deepEqual(await applyTimes(t, [2], [{ kind: "expire-holds" }]), [0]);
+  assert.deepEqual(await applyTimes(t, [2], [longCommand], { isVoter: false }), [0]);
   assert.deepEqual(await applyTimes(t, [2], [longCommand], { commitIndex: 2 }), [0]);
   assert.deepEqual(await applyTimes(t, [2], [longCommand], { isAwaited: true }), [0]);
 });

@@ -6,7 +6,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Command, Reply } from "../../app/schema.ts";
-import { apply, estimateCommandWork } from "../../app/schema.ts";
+import { apply, estimateCommandWork, schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
@@ -15,7 +15,7 @@ import type { ApplyResult, Batch } from "../../market/core/apply.ts";
 import { type Market, replaceMarketState } from "../../market/state/market.ts";
 import type { StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { TurnWorkBudget, workPerExtraStockSource, workPerTurn } from "../../market/values/work.ts";
+import { TurnWorkBudget, workPerExtraStockSource } from "../../market/values/work.ts";
 import { EntryError } from "../../protocol/crash.ts";
 import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
@@ -92,9 +92,9 @@ interface DecodedEntry {
 
 const emptyList: readonly never[] = [];
 
-/** Whether the entry is one command that takes a whole turn of the event loop or longer, such as a count of 5,000 items. */
-const isLongCommand = ({ batch, work }: DecodedEntry): boolean =>
-  batch?.commands.length === 1 && work >= workPerTurn;
+/** A long command always has its own entry. */
+const isLongCommand = ({ batch }: DecodedEntry): boolean =>
+  batch?.commands.length === 1 && batch.commands.some((command) => schema.kindOf(command).isLong);
 
 export class Applier {
   readonly #owner: ApplierOwner;
@@ -172,6 +172,7 @@ export class Applier {
     const decoding = new TurnWorkBudget();
     const applying = new TurnWorkBudget();
     for await (const entries of log.committed(applied.index)) {
+      const { commitIndex } = log;
       // Yield to the event loop between entries: a follower that is catching up must still answer heartbeats, and a
       // leader must still answer its followers.
       const decoded: DecodedEntry[] = [];
@@ -182,7 +183,8 @@ export class Applier {
       }
       const [first, last] = [decoded.at(0), decoded.at(-1)];
       assert(first !== undefined && last !== undefined, "the log delivered an empty batch of entries");
-      if (decoded.some(isLongCommand) && last.index >= log.commitIndex) await pace.pauseBeforeLongCommand();
+      const isCaughtUp = last.index >= commitIndex;
+      if (isCaughtUp && !this.#closed && decoded.some(isLongCommand)) await pace.pauseBeforeLongCommand();
       const known = await loadRowsForEntries(this.#owner, decoded);
       let batchWork = 0;
       for (const entry of decoded) {

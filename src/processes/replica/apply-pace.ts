@@ -21,19 +21,22 @@ export const applyPauseMs = 20;
  */
 const minWorkToSkipPause = workPerTurn / 2;
 /**
- * Followers take turns with a long command, by their ids. Three turns leave a majority of three, five or seven replicas
- * free, if their ids are consecutive. Otherwise two followers may share a turn.
+ * Followers take turns with a long command, by their ids. That leaves a majority of three, five or seven replicas free,
+ * if their ids are consecutive and the command ends within its turn. Stale reads lag by up to two turns more.
  */
 const longCommandTurns = { count: 3, ms: 200 } as const;
 
 export class ApplyPacer {
-  readonly #id: ReplicaId;
+  readonly #voterId: ReplicaId | undefined;
   readonly #isAwaited: () => boolean;
   #pause: { readonly timer: NodeJS.Timeout; readonly end: () => void } | undefined;
 
-  /** `isAwaited` returns whether anybody waits for the next entries. Call `endPause` whenever that becomes true. */
-  constructor(id: ReplicaId, isAwaited: () => boolean) {
-    this.#id = id;
+  /**
+   * `isAwaited` returns whether anybody waits for the next entries. Call `endPause` whenever that becomes true. Without
+   * a `voterId`, the replica takes no turns with long commands.
+   */
+  constructor(isAwaited: () => boolean, voterId?: ReplicaId) {
+    this.#voterId = voterId;
     this.#isAwaited = isAwaited;
   }
 
@@ -45,9 +48,10 @@ export class ApplyPacer {
     return work >= minWorkToSkipPause ? undefined : this.#pauseFor(applyPauseMs);
   }
 
-  /** Like `pauseAfter`, before a command that will block this replica for a whole turn of the event loop or longer. */
+  /** Like `pauseAfter`, before a command that is declared as `isLong`. */
   pauseBeforeLongCommand(): Promise<void> | undefined {
-    return this.#pauseFor(applyPauseMs + (this.#id % longCommandTurns.count) * longCommandTurns.ms);
+    if (this.#voterId === undefined) return undefined;
+    return this.#pauseFor(applyPauseMs + (this.#voterId % longCommandTurns.count) * longCommandTurns.ms);
   }
 
   #pauseFor(ms: number): Promise<void> | undefined {

@@ -336,7 +336,7 @@ function createReplica(
     () => replica.leases,
   );
   const replica = new Replica({
-    id: replicaId(config.id),
+    voterId: config.engine === undefined ? replicaId(config.id) : undefined,
     log: context.openedLog.log,
     store,
     market,

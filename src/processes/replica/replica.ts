@@ -59,7 +59,8 @@ import { RulesUpgrade } from "./rules-upgrade.ts";
 const tickMs = 1_000;
 
 export interface ReplicaOptions {
-  readonly id: ReplicaId;
+  /** This replica's id, if commits wait for the followers. With a log on etcd or PostgreSQL, they do not. */
+  readonly voterId?: ReplicaId | undefined;
   readonly log: ReplicatedLog;
   readonly store: Store;
   /**
@@ -184,8 +185,8 @@ export class Replica {
     this.#log = log;
     this.#market = market;
     this.pace = new ApplyPacer(
-      options.id,
       () => this.#leaderTerm !== undefined || this.#appliedProgress.isAwaited || this.feed.isAwaited,
+      options.voterId,
     );
     this.#appliedProgress = new AppliedProgress(options.applied, market.position, () => this.pace.endPause());
     this.#lastAnnouncement = this.#currentAnnouncement();
