@@ -160,9 +160,8 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
   const groups = items.flatMap((item) =>
     isReservedForSaleQueue(market, item) ? [] : entryGroupsWithinStock(market, item),
   );
-  let left: number = waitingListLimits.offersPerCommand;
+  const offered: EntryRow[] = [];
   for (const [row, lines] of fillableEntries(market, groups)) {
-    removeRows(transaction, waitingListTable, row.position);
     for (const line of lines) moveLine(transaction, line, "free", "held");
     countPurchases(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
@@ -182,8 +181,10 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
     }
     copyReferenceAndCustomer(hold, row);
     storeHold(transaction, holdOffered, withSaleIds(market, hold, [itemWithId(market, row.item)]));
-    if (--left === 0) return;
+    if (offered.push(row) === waitingListLimits.offersPerCommand) break;
   }
+  tableIndexOf(market, waitingListTable).unlist(offered);
+  for (const { position } of offered) removeRows(transaction, waitingListTable, position);
 }
 
 /** The units of one stock that a group of waiting-list entries asks for. */

@@ -142,13 +142,15 @@ class EntryIndex implements TableIndex<EntryRow> {
   /** Takes rows that are about to be removed out of `byItem` in one pass. One by one, each would shift its whole list. */
   unlist(rows: readonly EntryRow[]): void {
     const leaving = new Set(rows);
+    const lastRank = rows.reduce((last, row) => Math.max(last, rankOf(row)), 0);
     for (const item of new Set(rows.map((row) => row.item))) {
       const groups = this.byItem.get(item);
-      for (const [quantity, group] of groups ?? [])
-        groups?.set(
-          quantity,
-          group.filter((row) => !leaving.has(row)),
-        );
+      for (const [quantity, group] of groups ?? []) {
+        // The rows are usually the oldest, and copying the others is much faster than testing them.
+        const through = countEntriesUpToRank(group, lastRank);
+        const kept = group.slice(0, through).filter((row) => !leaving.has(row));
+        groups?.set(quantity, kept.concat(group.slice(through)));
+      }
     }
   }
 

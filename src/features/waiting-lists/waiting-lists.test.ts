@@ -252,6 +252,18 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
   assert.deepEqual([...checked], ["pair 0"]);
 });
 
+test("offers do not shift a long waiting list once for each of them", (t) => {
+  const { shop, id, join, entries } = soldOutShop(latestRules);
+  for (let i = 0; i < 60; i++) join(1, `fan ${i}`);
+  const groupOf = () => tableIndexOf(shop.market, waitingListTable).byItem.get(itemId(1))?.get(1) ?? [];
+  const shifts = t.mock.fn(Array.prototype.splice);
+  Object.defineProperty(groupOf(), "splice", { value: shifts });
+  shop.runOne({ kind: "edit-item", id: id(), item: byId(1), delta: 5 });
+  assert.equal(shifts.mock.callCount(), 0);
+  assert.equal(groupOf()[0]?.customer, "fan 5");
+  assert.deepEqual(groupOf(), entries());
+});
+
 test("the waiting lists that an order may have to search count towards the size of a log entry, but not towards the limit of a batch", () => {
   const { shop, id, join } = soldOutShop(latestRules);
   for (let item = 11; item <= 50; item++)
