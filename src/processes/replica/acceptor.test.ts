@@ -17,6 +17,8 @@ function createRecordingReplica() {
   const note = (name: string) => (): void => {
     calls.push(name);
   };
+  const appliedPosition = 5;
+  let catalog: { readonly awaited: number } = { awaited: 0 };
   const replica = {
     join: note("join"),
     leave: note("leave"),
@@ -25,7 +27,16 @@ function createRecordingReplica() {
     serves: () => true,
     leases: { request: note("request"), acknowledge: note("acknowledge"), end: note("end") },
     pace: { endPause: note("hurry") },
-    feed: { follow: note("follow"), leave: note("stop following") },
+    feed: {
+      follow(link: { readonly awaited: number }): void {
+        calls.push("follow");
+        catalog = link;
+      },
+      leave: note("stop following"),
+      get isAwaited(): boolean {
+        return catalog.awaited > appliedPosition;
+      },
+    },
   } as unknown as Replica;
   return { replica, calls };
 }
@@ -92,4 +103,11 @@ test("a replica rejects a catalog's messages if they are of the wrong type or ar
   frame(serviceFrames.awaited, 9);
   acceptor.closed();
   assert.deepEqual(calls, ["follow", "hurry", "stop following"]);
+});
+
+test("a catalog that waits for an applied position does not end the replica's pause", (t) => {
+  const { calls, frame } = connectAs(t, "catalog");
+  frame(serviceFrames.follow);
+  frame(serviceFrames.awaited, 5);
+  assert.deepEqual(calls, ["follow"]);
 });
