@@ -1,6 +1,6 @@
 /**
- * Spreads discounts and taxes over an order's lines, in integer arithmetic. Multiplying two amounts can exceed 2^53, so
- * that is done with BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which
+ * Spreads discounts and taxes over an order's lines, in integer arithmetic. The product of two amounts can exceed 2^53,
+ * and then needs BigInt. The back office uses this file too, so it must import no codec: codecs generate code, which
  * the page's Content Security Policy forbids.
  */
 import type { Adjustment } from "../../tables/order-details.ts";
@@ -17,14 +17,22 @@ export const sumOfAdjustments = (adjustments: readonly Adjustment[] = []): numbe
  */
 export function splitByWeight(amount: number, weights: readonly number[]): readonly number[] {
   if (amount === 0) return weights.map(() => 0);
-  const total = BigInt(sum(weights));
-  const shares = weights.map((weight) => {
-    const product = BigInt(amount) * BigInt(weight);
-    return { share: Number(product / total), remainder: Number(product % total) };
-  });
+  const total = sum(weights);
+  const shares = weights.map((weight) => exactShare(amount, weight, total));
   const left = amount - sum(shares.map(({ share }) => share));
   for (const each of shares.toSorted((a, b) => b.remainder - a.remainder).slice(0, left)) each.share++;
   return shares.map(({ share }) => share);
+}
+
+/** Divides `amount * weight` by `total`. BigInt is slow, and below 2^53 plain numbers are as exact. */
+function exactShare(amount: number, weight: number, total: number): { share: number; remainder: number } {
+  const product = amount * weight;
+  if (total > 0 && Number.isSafeInteger(product)) {
+    const remainder = product % total;
+    return { share: (product - remainder) / total, remainder };
+  }
+  const [dividend, divisor] = [BigInt(amount) * BigInt(weight), BigInt(total)];
+  return { share: Number(dividend / divisor), remainder: Number(dividend % divisor) };
 }
 
 export interface PricedLines extends Pick<OrderRow, "details"> {

@@ -94,11 +94,11 @@ export class OrderBalances {
   readonly #freeable = new Map<number, number>();
   #lastStep: BalanceStep | undefined;
 
-  /** What was paid does not depend on the shares of the taxes, which take most of the work: "ignored" leaves them out. */
-  constructor(order: PricedLines, taxes?: "ignored") {
+  /** If `taxShares` is "ignored", the balances leave out each part's taxes, which take most of the work. */
+  constructor(order: PricedLines, taxShares?: "ignored") {
     this.#order = order;
     this.#taxes = taxesOf(order);
-    this.parts = paymentParts(order).map((part) => (taxes === "ignored" ? { ...part, taxes: [] } : part));
+    this.parts = paymentParts(order, taxShares);
     this.keptUnits = amountsPaidPerLine(order).map(
       (share, i) => new KeptUnits(share, order.lines[i]?.quantity ?? 0, present(this.parts[i], "a line")),
     );
@@ -162,8 +162,9 @@ export class OrderBalances {
       step.refundMinor,
       new Map(meant.map((part) => [part, funds.available.get(part) ?? 0])),
     );
-    // What is reserved of these parts is taken before any other part.
     const own = remainingAmountsByPart(meant);
+    if (funds.reserved.size === 0) return this.takeFromParts(step.refundMinor, [shares, own], funds);
+    // What is reserved of these parts is taken before any other part.
     const unreserved = without(own, funds.reserved);
     const needed = cappedAt(Math.max(0, step.refundMinor - totalOf(unreserved)), without(own, unreserved));
     const reserved = new Map([...funds.reserved, ...without(without(own, unreserved), needed)]);
@@ -279,6 +280,7 @@ export class OrderBalances {
       left -= sum(shares);
     };
     for (const limits of [...preferred, ofKind("shipping"), ofKind("fee")]) take(limits);
+    if (left === 0) return portions;
     if (funds && left > 0) {
       const goods = new Map([...funds.available].filter(([{ kind }]) => kind === "goods"));
       take(cappedAt(left, without(goods, paidByPart(portions))));

@@ -48,9 +48,10 @@ export interface PaymentPart {
 
 /**
  * Splits an order's payment into one part per line, then one for shipping and one for fees. Their `paid` amounts add up
- * to the order's grand total.
+ * to the order's grand total. Computing each part's share of each tax takes most of the work, and changes no other
+ * amount. If `taxShares` is "ignored", the parts have no `taxes`.
  */
-export function paymentParts(order: PricedLines): readonly PaymentPart[] {
+export function paymentParts(order: PricedLines, taxShares?: "ignored"): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
   const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
     sumOfAdjustments(adjustments.filter((each) => each.kind === kind && each.of === of));
@@ -69,6 +70,7 @@ export function paymentParts(order: PricedLines): readonly PaymentPart[] {
   const parts = [...lines, shipping, fees];
   const unusedDiscount = sum(paidAmounts(parts)) - sum(prices) - sumOfAdjustments(adjustments);
   deductExcessDiscount(unusedDiscount, [[shipping], [fees], lines]);
+  if (taxShares === "ignored") return parts;
 
   const includedWeights =
     [paidAmounts(lines), paidAmounts(parts)].find((weights) => sum(weights) > 0) ??

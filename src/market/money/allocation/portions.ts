@@ -56,15 +56,25 @@ export function deductFraction(part: PaymentPart, numerator: number, denominator
 
 export const totalOf = (amounts: AmountsByPart = new Map()): number => sum([...amounts.values()]);
 
+/** Gives each of the `parts` an amount. Unlike `new Map(entries)`, it needs no array for each entry. */
+function amountsFor(
+  parts: Iterable<PaymentPart>,
+  amountOf: (part: PaymentPart, index: number) => number,
+): AmountsByPart {
+  const amounts = new Map<PaymentPart, number>();
+  for (const part of parts) amounts.set(part, amountOf(part, amounts.size));
+  return amounts;
+}
+
 /** Lowers the amounts in proportion, so that they add up to `total` at most. */
 export function cappedAt(total: number, amounts: AmountsByPart): AmountsByPart {
   const shares = splitByWeight(Math.min(total, totalOf(amounts)), [...amounts.values()]);
-  return new Map(Array.from(amounts.keys(), (part, i) => [part, shares[i] ?? 0]));
+  return amountsFor(amounts.keys(), (_, i) => shares[i] ?? 0);
 }
 
 /** What is left of each of these parts. */
 export const remainingAmountsByPart = (parts: readonly PaymentPart[]): AmountsByPart =>
-  new Map(parts.map((part) => [part, part.paid]));
+  amountsFor(parts, ({ paid }) => paid);
 
 export function paidByPart(portions: readonly RefundedPortion[]): Map<PaymentPart, number> {
   const taken = new Map<PaymentPart, number>();
@@ -74,4 +84,4 @@ export function paidByPart(portions: readonly RefundedPortion[]): Map<PaymentPar
 
 /** Subtracts `less` from each amount, down to 0. */
 export const without = (amounts: AmountsByPart, less: AmountsByPart): AmountsByPart =>
-  new Map(Array.from(amounts, ([part, amount]) => [part, Math.max(0, amount - (less.get(part) ?? 0))]));
+  amountsFor(amounts.keys(), (part) => Math.max(0, (amounts.get(part) ?? 0) - (less.get(part) ?? 0)));
