@@ -110,6 +110,15 @@ function addOrRemoveInGroup<Key>(
   else groups.delete(key);
 }
 
+/** Removes the entries with these ranks from a sorted group. It tests only those between the lowest and the highest. */
+function removeRanks(group: EntryRow[], ranks: ReadonlySet<number>): void {
+  const start = countEntriesUpToRank(group, Math.min(...ranks) - 1);
+  const end = countEntriesUpToRank(group, Math.max(...ranks));
+  let kept = start;
+  for (const row of group.slice(start, end)) if (!ranks.has(rankOf(row))) group[kept++] = row;
+  group.splice(kept, end - kept);
+}
+
 class EntryIndex implements TableIndex<EntryRow> {
   /** The entries, keyed by their formatted ids. */
   readonly byId = new Map<string, EntryRow>();
@@ -139,19 +148,10 @@ class EntryIndex implements TableIndex<EntryRow> {
     this.shortestOfferTicks = this.byId.size === 0 ? Number.POSITIVE_INFINITY : shortest;
   }
 
-  /** Takes rows that are about to be removed out of `byItem` in one pass. One by one, each would shift its whole list. */
+  /** Takes rows that are about to be removed out of `byItem` together. One by one, each would shift its whole group. */
   unlist(rows: readonly EntryRow[]): void {
-    const leaving = new Set(rows);
-    const lastRank = rows.reduce((last, row) => Math.max(last, rankOf(row)), 0);
-    for (const item of new Set(rows.map((row) => row.item))) {
-      const groups = this.byItem.get(item);
-      for (const [quantity, group] of groups ?? []) {
-        // The rows are usually the oldest, and copying the others is much faster than testing them.
-        const through = countEntriesUpToRank(group, lastRank);
-        const kept = group.slice(0, through).filter((row) => !leaving.has(row));
-        groups?.set(quantity, kept.concat(group.slice(through)));
-      }
-    }
+    const byGroup = Map.groupBy(rows, ({ item, quantity }) => this.byItem.get(item)?.get(quantity) ?? []);
+    for (const [group, leaving] of byGroup) removeRanks(group, new Set(leaving.map(rankOf)));
   }
 
   #addOrRemove(row: EntryRow, isAdded: boolean): void {

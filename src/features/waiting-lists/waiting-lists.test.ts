@@ -154,12 +154,14 @@ test("while waiting-list offers are paused, the market reports a notice for the 
   assert.deepEqual(notesAfter(false), []);
 });
 
-test("removing many entries does not shift their list once for each", () => {
+test("removing many entries does not shift their list once for each", (t) => {
   const { shop, id, join, entries } = soldOutShop();
   for (let i = 0; i < 50; i++) join(1 + (i % 2), `fan ${i}`);
   const [list = []] = tableIndexOf(shop.market, waitingListTable).byItem.get(itemId(1))?.values() ?? [];
+  const shifts = t.mock.fn(Array.prototype.splice);
+  Object.defineProperty(list, "splice", { value: shifts });
   shop.runOne({ kind: "remove-entries", id: id(), name: "item-1" });
-  assert.equal(list.length, 25, "the long list is replaced, and never spliced");
+  assert.equal(shifts.mock.callCount(), 1);
   assert.deepEqual(new Set(entries().map(({ item }) => item)), new Set([2]));
   assert.deepEqual([...tableIndexOf(shop.market, waitingListTable).byItem.keys()], [2]);
 });
@@ -252,16 +254,38 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
   assert.deepEqual([...checked], ["pair 0"]);
 });
 
-test("offers do not shift a long waiting list once for each of them", (t) => {
-  const { shop, id, join, entries } = soldOutShop(latestRules);
-  for (let i = 0; i < 60; i++) join(1, `fan ${i}`);
-  const groupOf = () => tableIndexOf(shop.market, waitingListTable).byItem.get(itemId(1))?.get(1) ?? [];
+test("offers shift a waiting list once, and copy none", (t) => {
+  const { shop, id, join } = soldOutShop(latestRules);
+  for (let i = 0; i < 60; i++) join(1, `fan ${i}`, i < 30 ? 9 : 1);
+  const groups = () => [
+    ...(tableIndexOf(shop.market, waitingListTable).byItem.get(itemId(1))?.values() ?? []),
+  ];
+  const before = groups();
   const shifts = t.mock.fn(Array.prototype.splice);
-  Object.defineProperty(groupOf(), "splice", { value: shifts });
+  for (const group of before) Object.defineProperty(group, "splice", { value: shifts });
   shop.runOne({ kind: "edit-item", id: id(), item: byId(1), delta: 5 });
-  assert.equal(shifts.mock.callCount(), 0);
-  assert.equal(groupOf()[0]?.customer, "fan 5");
-  assert.deepEqual(groupOf(), entries());
+  assert.deepEqual(
+    shifts.mock.calls.map((call) => call.arguments),
+    [[0, 5]],
+  );
+  assert.ok(groups().every((group, i) => group === before[i]));
+});
+
+test("unlisting any entries, in any order, leaves the others in their groups by rank", () => {
+  const random = seededRandom(testSeed);
+  for (let round = 0; round < 50; round++) {
+    const { shop, join, entries } = soldOutShop(latestRules);
+    for (let i = 0; i < 40; i++) join(integerBetween(random, 1, 2), `fan ${i}`, integerBetween(random, 1, 3));
+    const leaving = entries().filter(() => integerBetween(random, 0, 50) < round);
+    const index = tableIndexOf(shop.market, waitingListTable);
+    index.unlist(round % 2 ? leaving : leaving.toReversed());
+    for (const [item, groups] of index.byItem)
+      for (const [quantity, group] of groups)
+        assert.deepEqual(
+          group,
+          entries().filter((row) => row.item === item && row.quantity === quantity && !leaving.includes(row)),
+        );
+  }
 });
 
 test("the waiting lists that an order may have to search count towards the size of a log entry, but not towards the limit of a batch", () => {
