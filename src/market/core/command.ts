@@ -121,7 +121,10 @@ interface CommandDescription<Kind, From, Body, Later, C> {
   due?(market: Market): boolean;
   /** Whether the leader delays this command while the store's write buffer is nearly full. A full one stops all orders. */
   readonly waitsForStore?: boolean;
-  /** Whether applying it can block a replica for 100 ms. Followers then take turns. Its `work` must be `workPerTurn`. */
+  /**
+   * Whether followers take turns to apply it. That suits a command which is slow at its usual size. It has no effect
+   * unless the command is alone in its log entry, so set `work` to `workPerTurn`.
+   */
   readonly isLong?: boolean;
   /**
    * Called at each clock tick. Returns the fields of a command that the leader should append to the same log entry as

@@ -325,6 +325,8 @@ export class FakeReplica {
    * The protocol version that this replica reports to front-ends from now on, in its messages about who the leader is.
    */
   protocol: number = latestProtocol;
+  /** If true, those messages also say that the market has bundles or locations. */
+  hasParts = false;
   /** If true, the replica accepts submissions and queries but never answers. */
   silent = false;
   /**
@@ -417,7 +419,7 @@ export class FakeReplica {
 
   #sendLeadershipNotice(connection: Connection): void {
     const { term, leader, leading } = this.#notice;
-    const { rules, gate } = this.#market;
+    const [{ rules, gate }, { hasParts }] = [this.#market, this];
     const notice = {
       term: term as Term,
       leader: leader as ReplicaId | undefined,
@@ -425,7 +427,12 @@ export class FakeReplica {
       rules,
       protocol: this.protocol,
       ...(this.#market.webhooks.length > 0 && { hasWork: true }),
-      ...(gate.changed > 0 && { hasWork: this.#market.webhooks.length > 0, stalled: false, gate }),
+      ...((gate.changed > 0 || hasParts) && {
+        hasWork: this.#market.webhooks.length > 0,
+        stalled: false,
+        gate,
+      }),
+      ...(hasParts && { hasParts }),
     };
     connection.send(serviceFrames.leadership, notice);
   }

@@ -32,7 +32,10 @@ function erasureDecoder(): (row: JournalColumns) => readonly OrderEvent[] {
   };
 }
 
-/** Returns a function that selects the journal rows with an order's returns and events. */
+/**
+ * Returns a function that selects the journal rows with an order's returns and events. It decodes only the rows of
+ * erasures, and throws if one of those is damaged.
+ */
 export function orderChangesSelector(database: Database.Database): (state: OrderState) => UndecodedOrder {
   const selectReturns = database.prepare(
     "SELECT journal.* FROM returns CROSS JOIN journal USING (position) WHERE number = +? ORDER BY returns.position",

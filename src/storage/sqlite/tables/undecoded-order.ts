@@ -12,7 +12,7 @@ import { type JournalColumns, journalFromColumns } from "./columns.ts";
 export interface UndecodedOrder {
   readonly state: OrderState;
   readonly returns: readonly JournalColumns[];
-  /** An erasure is given as this order's own event, because its row has those of up to 500 orders. */
+  /** An erasure's row holds the events of up to 500 orders, so the reader thread decodes it and sends only this order's. */
   readonly events: readonly (JournalColumns | OrderEvent)[];
 }
 

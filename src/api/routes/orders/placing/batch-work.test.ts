@@ -5,7 +5,9 @@ import { testSeed } from "../../../../../scripts/test-seed.ts";
 import { goods, named, openShop, order, requestIdInSession } from "../../../../app/fixture.test-support.ts";
 import { latestRules, schema } from "../../../../app/schema.ts";
 import { EncodedOrders } from "../../../../features/orders/encoded-orders.ts";
+import { listWorkQuery } from "../../../../features/waiting-lists/list-work.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
+import { shopFor } from "../../../../processes/frontend/testing/shop.test-support.ts";
 import { encodeRows } from "../../../../protocol/reads/pages.ts";
 import { isSupportedByProtocol, type Query } from "../../../../protocol/reads/read-request.ts";
 import { latestProtocol, minProtocolFor } from "../../../../protocol/service.ts";
@@ -78,4 +80,18 @@ test("an older leader is not asked about waiting lists, and one with few lists o
     (await estimate(shopWithLists([lists]), boxes, protocol)).asked;
   assert.deepEqual(await questions(100, minProtocolFor.waitingListWork - 1), []);
   assert.deepEqual(await questions(19, latestProtocol), ["waiting-list-work"]);
+});
+
+test("a front-end asks what waiting lists add to a batch, in a market with bundles", async (t) => {
+  const { world, ok, add } = await shopFor(t);
+  await add("Box", { quantity: 10 });
+  await add("Gift", { uses: [{ name: "Box" }] });
+  const leader = world.replicas[0] ?? assert.fail();
+  leader.hasParts = true;
+  leader.lead(1, 1, true);
+  // The reply to a write follows the leader's message on the same connection.
+  await add("Ribbon", { quantity: 1 });
+  const { mock } = t.mock.method(listWorkQuery, "run");
+  await ok("POST /orders/batch", { orders: [{ name: "Box", quantity: 1 }] });
+  assert.equal(mock.callCount(), 1);
 });
