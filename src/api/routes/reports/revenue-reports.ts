@@ -44,7 +44,7 @@ const concurrentReportsMax = 16;
 
 const reportUnavailableProblem = problem(
   "unavailable",
-  "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
+  "No replica could make the report in time. The replicas may be busy with a sale. After an upgrade or a restore, they first sum the earlier orders, which may take some minutes. Try again shortly.",
 );
 
 const unpaidUnavailableProblem = problem(
