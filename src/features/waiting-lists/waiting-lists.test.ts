@@ -255,7 +255,7 @@ test("entries above a lowered limit per customer withhold nothing, and an order 
 });
 
 test("offers shift a waiting list once, and copy none", (t) => {
-  const { shop, id, join } = soldOutShop(latestRules);
+  const { shop, id, join, entries } = soldOutShop(latestRules);
   for (let i = 0; i < 60; i++) join(1, `fan ${i}`, i < 30 ? 9 : 1);
   const groups = () => [
     ...(tableIndexOf(shop.market, waitingListTable).byItem.get(itemId(1))?.values() ?? []),
@@ -269,6 +269,8 @@ test("offers shift a waiting list once, and copy none", (t) => {
     [[0, 5]],
   );
   assert.ok(groups().every((group, i) => group === before[i]));
+  assert.equal(groups()[1]?.[0]?.customer, "fan 35");
+  assert.deepEqual(groups().flat(), entries());
 });
 
 test("unlisting any entries, in any order, leaves the others in their groups by rank", () => {
