@@ -90,7 +90,7 @@ const applyCommand = command({
   from: "frontend",
   body: {},
   due: (market) => tableIndexOf(market, stagedPartsTable).isAccepted,
-  waitsForStore: true,
+  isBackground: true,
   affects(_, writeSet) {
     writeSet.all = true;
     writeSet.forecast.renames++;

@@ -119,8 +119,8 @@ interface CommandDescription<Kind, From, Body, Later, C> {
    * applied the command. Only a command without fields may define this.
    */
   due?(market: Market): boolean;
-  /** Whether the leader delays this command while the store's write buffer is nearly full. A full one stops all orders. */
-  readonly waitsForStore?: boolean;
+  /** Whether this command gives way to orders: see processes/replica/background-queue.ts. */
+  readonly isBackground?: boolean;
   /**
    * Whether followers take turns to apply it. That suits a command which is slow at its usual size. It has no effect
    * unless the command is alone in its log entry, so set `work` to `workPerTurn`.
@@ -150,7 +150,7 @@ export interface CommandKind<
   workIn?(market: Market, command: C): number;
   isRoutine?(command: C): boolean;
   due?(market: Market): boolean;
-  readonly waitsForStore?: boolean;
+  readonly isBackground?: boolean;
   readonly isLong?: boolean;
   propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }

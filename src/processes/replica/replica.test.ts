@@ -142,27 +142,33 @@ async function startWithAcceptedImport(t: TestContext, parts: number, definition
     const item = { name: `New ${i}`, priceMinor: 5, quantity: 6 };
     await submit(stageImportCommand(idempotencyKeyId(i + 1), i, [{ kind: "add-item", item }]));
   }
-  const accepted = await submit({
-    kind: "commit-import",
-    id: idempotencyKeyId(50),
-    import: [1, 2, 3, 4],
-    parts,
-  });
+  await submit({ kind: "commit-import", id: idempotencyKeyId(50), import: [1, 2, 3, 4], parts });
   const tick = () => {
     pass(1_000);
     t.mock.timers.tick(1_000);
   };
   const countImported = () => member.replica.market.items.length - definition.items.length;
-  return { store: member.store, replica: member.replica, submit, accepted, tick, countImported };
+  return { store: member.store, replica: member.replica, submit, tick, countImported };
 }
 
-test("a leader finishes an abandoned import one part at a time, so that an order waits for one part at most", async (t) => {
-  const { submit, accepted, tick, countImported } = await startWithAcceptedImport(t, 30);
+test("an order waits for one part of an import at most, although the leader and front-ends all submit parts", async (t) => {
+  const { submit, tick, countImported } = await startWithAcceptedImport(t, 30);
   tick();
-  const bought = await submit(buyLampCommand(51));
-  assert.ok(typeof accepted !== "string" && typeof bought !== "string");
-  assert.equal(bought.position - accepted.position, 3, "only the tick and one part precede the order");
-  // No further tick is needed.
+  const steps = Array.from({ length: 10 }, () => submit({ kind: "apply-import" }));
+  for (let id = 51; id < 55; id++) {
+    await steps[2 * (id - 51)];
+    const before = countImported();
+    const bought = await submit(buyLampCommand(id));
+    assert.ok(typeof bought !== "string");
+    assert.ok(countImported() - before <= 1, `${countImported() - before} parts were applied meanwhile`);
+  }
+  await Promise.all(steps);
+});
+
+test("a leader finishes an abandoned import after a single tick", async (t) => {
+  const { tick, countImported } = await startWithAcceptedImport(t, 30);
+  assert.equal(countImported(), 0);
+  tick();
   while (countImported() < 30) await turn();
 });
 
@@ -173,7 +179,7 @@ test("while the store is nearly full, an import waits and orders go on", async (
   const step = submit({ kind: "apply-import" });
   tick();
   for (let id = 51; id < 55; id++) assert.equal(typeof (await submit(buyLampCommand(id))), "object");
-  assert.equal(countImported(), 1, "only the part that came with the tick");
+  assert.equal(countImported(), 0);
   written.resolve();
   assert.equal(typeof (await step), "object");
   while (countImported() < 30) await turn();
@@ -198,7 +204,7 @@ test("while an import waits for the store, all expired holds end, and the import
     for (let i = 0; i < 5; i++) await submit(openSessionCommand);
   }
   assert.equal(pin?.held, 0);
-  assert.equal(countImported(), 1, "only the part that came with the first tick");
+  assert.equal(countImported(), 0);
 });
 
 test("an idle market is woken by an order or a webhook delivery result, but not by a webhook report with nothing new", async (t) => {

@@ -45,6 +45,7 @@ import { computeWriteSet, itemsToClaim, OrderItemLookup, toInvalidationScope } f
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierOwner } from "./applier.ts";
 import { ApplyPacer } from "./apply-pace.ts";
+import { BackgroundQueue } from "./background-queue.ts";
 import { type BootstrapCommandSource, Bootstrapper } from "./bootstrapper.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { EntryTracer, type EntryTracerOwner } from "./entry-tracer.ts";
@@ -146,6 +147,7 @@ export class Replica {
   readonly #market: Market;
   readonly #appliedProgress: AppliedProgress;
   readonly #proposals: Proposals;
+  readonly #backgroundQueue: BackgroundQueue;
   readonly #orderItemLookup: OrderItemLookup;
   readonly #applier: Applier;
   readonly #readContext: ReplicaReadContext;
@@ -211,6 +213,10 @@ export class Replica {
       wallClock,
       partsOfOrder: (command) => this.#orderItemLookup.itemsOfOrder(command)?.length,
       entryWork: options.entryWork,
+    });
+    this.#backgroundQueue = new BackgroundQueue({
+      whenStoreHasRoom: () => store.waitForCapacity("background"),
+      whenProposedIsApplied: () => this.#whenProposedIsApplied(),
     });
     this.#tracer =
       options.traceHost &&
@@ -332,19 +338,17 @@ export class Replica {
       for (const mark of traced)
         if (mark.correlationId === correlationId)
           this.#tracer?.follow(command, traceId(link.name, mark.request));
-      const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
-      const ready = this.#whenReadyToQueue(command);
-      if (ready === undefined) add();
-      else void ready.then(add);
+      this.#queueWhenReady(command, () => this.#proposals.add(command, bytes, { link, correlationId }));
     });
   }
 
-  /** Returns `undefined` if a submitted command can be queued at once, as an order can. */
-  #whenReadyToQueue(command: Command): Promise<void> | undefined {
-    if (schema.kindOf(command).waitsForStore)
-      return this.#options.store.waitForCapacity("background").catch(ignoreOperatingFailure);
+  /** Calls `add` when a submitted command can be queued for the log. For an order, that is at once. */
+  #queueWhenReady(command: Command, add: () => void): void {
+    if (schema.kindOf(command).isBackground) return void this.#backgroundQueue.add(add);
     const needsItems = this.leases.held || this.#lastAnnouncement.hasParts;
-    return needsItems ? this.#orderItemLookup.load(command) : undefined;
+    const loaded = needsItems ? this.#orderItemLookup.load(command) : undefined;
+    if (loaded === undefined) add();
+    else void loaded.then(add);
   }
 
   read(link: FrontendLink, requests: readonly ReadRequest[]): void {
@@ -574,23 +578,29 @@ export class Replica {
   /**
    * The leader splits long tasks, such as expiring many holds, into several commands. It proposes each only after the
    * previous one is applied, so that orders do not queue behind many. Each kind of command has its own loop, so an
-   * import that waits for the store does not delay expiry. A loop's first command does not wait.
+   * import that waits for the store does not delay expiry.
    */
   async #proposeWhileDue(command: Command): Promise<void> {
     if (this.#kindsBeingProposed.has(command.kind)) return;
     this.#kindsBeingProposed.add(command.kind);
-    const { due, waitsForStore } = schema.kindOf(command);
+    const { due, isBackground } = schema.kindOf(command);
     try {
       while (this.#leaderTerm && this.#appendableTerm() !== undefined && due?.(this.#market)) {
-        this.#propose(command);
-        await this.#appliedProgress.whenPosition(
-          (this.#leaderTerm.position + this.#proposals.waiting) as Position,
-        );
-        if (waitsForStore) await this.#options.store.waitForCapacity("background");
+        if (isBackground) await this.#backgroundQueue.add(() => this.#propose(command));
+        else this.#propose(command);
+        await this.#whenProposedIsApplied();
       }
     } finally {
       this.#kindsBeingProposed.delete(command.kind);
     }
+  }
+
+  /** Resolves when all commands that this leader has queued so far are applied, or at once if it no longer leads. */
+  async #whenProposedIsApplied(): Promise<void> {
+    if (this.#leaderTerm === undefined) return;
+    await this.#appliedProgress.whenPosition(
+      (this.#leaderTerm.position + this.#proposals.waiting) as Position,
+    );
   }
 
   /** Proposes a command that comes from the leader itself, such as a tick, and not from a front-end. */

@@ -99,13 +99,11 @@ export async function submitImport(
 
 /** Resolves when no accepted import remains to be applied. */
 export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
-  for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
-    const replies = await Promise.all(
-      Array.from({ length: importLimits.partsInFlight }, () =>
-        submitCommand(context, { kind: "apply-import" }),
-      ),
-    );
-    for (const reply of replies) if (reply?.kind === "import" && reply.parts === 0) return reply.position;
+  for (let deadlineMs = context.now() + importLimits.stalledMs; context.now() < deadlineMs; ) {
+    const reply = await submitCommand(context, { kind: "apply-import" });
+    if (reply?.kind !== "import") continue;
+    if (reply.parts === 0) return reply.position;
+    deadlineMs = context.now() + importLimits.stalledMs;
   }
   return importOutcomeUnknownProblem;
 }

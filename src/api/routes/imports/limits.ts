@@ -31,20 +31,15 @@ export const importLimits = {
    */
   partBytes: 32 * 1024,
   partRows: 250,
-  /**
-   * A committed import is applied in parts, with one command each. This many of those commands may be in flight at
-   * once.
-   */
-  partsInFlight: 2,
   /** Maximum number of problems and changes that a reply lists. */
   listed: 100,
   /** Maximum number of skipped unknown items that a reply lists. */
   listedUnknown: 10_000,
   /**
-   * How long the front-end waits for a committed import to be applied, before telling the client that the outcome is
-   * unknown.
+   * How long the front-end waits for the next part of a committed import to be applied, before telling the client that
+   * the outcome is unknown. The whole import has no deadline, because it gives way to orders.
    */
-  carryOutMs: 120_000,
+  stalledMs: 120_000,
   /** How long an import's connection may stay idle while the client waits for the reply. */
   replyMs: 10 * 60_000,
 } as const;
