@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { syncBuiltinESMExports } from "node:module";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import timers, { setImmediate as turn } from "node:timers/promises";
 import fc from "fast-check";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -38,7 +38,8 @@ test("each command is proposed once, in order, after the previous one has ended,
   );
 });
 
-test("a slow command is followed by a pause of the same length, up to a second, and a fast one by none", async (t) => {
+/** Runs commands that take the given times, and returns the pause after each. */
+async function pausesAfter(t: TestContext, commandsMs: readonly number[]): Promise<number[]> {
   let clockMs = 0;
   t.mock.method(performance, "now", () => clockMs);
   t.mock.method(timers, "setTimeout", async (ms: number) => {
@@ -49,15 +50,15 @@ test("a slow command is followed by a pause of the same length, up to a second, 
     t.mock.restoreAll();
     syncBuiltinESMExports();
   });
+  const pauses: number[] = [];
   const queue = new BackgroundQueue({
-    // Waiting for the store does not make a command slow.
+    // The wait for the store grows, and must not make a command late.
     whenStoreHasRoom: async () => {
-      clockMs += 500;
+      clockMs += 100 * pauses.length;
     },
     whenProposedIsApplied: async () => {},
   });
-  const pauses = [];
-  for (const tookMs of [10, 39, 40, 300, 10, 5_000]) {
+  for (const tookMs of commandsMs) {
     let endedMs = 0;
     await queue.add(() => {
       clockMs += tookMs;
@@ -65,5 +66,16 @@ test("a slow command is followed by a pause of the same length, up to a second, 
     });
     pauses.push(clockMs - endedMs);
   }
-  assert.deepEqual(pauses, [0, 0, 40, 300, 0, 1_000]);
+  return pauses;
+}
+
+test("a late command is followed by a pause as long as its delay, up to a second", async (t) => {
+  const pauses = await pausesAfter(t, [10, 40, 10, 41, 10, 311, 10, 5_000]);
+  assert.deepEqual(pauses, [0, 0, 0, 30, 0, 300, 0, 1_000]);
+});
+
+test("a log that is always slow causes no pauses, and one that has become slow only for a while", async (t) => {
+  const pauses = await pausesAfter(t, [...Array(10).fill(100), ...Array(100).fill(200)]);
+  assert.deepEqual(pauses.slice(0, 11), [...Array(10).fill(0), 99]);
+  assert.deepEqual(pauses.slice(-10), Array(10).fill(0));
 });

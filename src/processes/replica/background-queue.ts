@@ -1,17 +1,20 @@
 /**
- * Lets the leader propose background commands, such as the parts of an import, so that an order waits for one of them
- * at most. Front-ends and the leader itself submit such commands, and all take turns in this queue.
+ * Lets the leader propose background commands one at a time, so that orders do not queue behind many. These commands
+ * apply the parts of an import. Front-ends and the leader itself submit them, and all take turns in this queue.
  *
  * While V8 marks a large heap, every allocation does some of the marking, and a command can take ten times as long as
- * usual. So a slow command is followed by a pause of the same length. Orders pass in that pause, and V8's helper thread
- * gets a processor to finish the marking.
+ * usual. So a late command is followed by a pause as long as its delay. Orders pass in that pause, and V8's helper
+ * thread gets a processor to finish the marking.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { pacingLimits } from "../../lib/pacing.ts";
 
-/** A part of an import is usually committed and applied in a quarter of this time. */
-const slowCommandMs = 40;
+/** A command is late if it takes this much longer than the fastest recent one. Most take about 10 ms in all. */
+const lateMs = 30;
+
+/** The remembered time of the fastest command grows by this much with each command, in case the log has become slower. */
+const forgottenMsPerCommand = 1;
 
 export interface BackgroundQueueOwner {
   /** Resolves when the store's write buffer has room for a background command. A full buffer stops all orders. */
@@ -23,6 +26,8 @@ export interface BackgroundQueueOwner {
 export class BackgroundQueue {
   readonly #owner: BackgroundQueueOwner;
   #lastTurn: Promise<void> = Promise.resolve();
+  /** The time of the fastest recent command. With this baseline, a slow disk or network alone causes no pauses. */
+  #fastestMs = Number.POSITIVE_INFINITY;
 
   constructor(owner: BackgroundQueueOwner) {
     this.#owner = owner;
@@ -43,6 +48,8 @@ export class BackgroundQueue {
     propose();
     await this.#owner.whenProposedIsApplied().catch(ignoreOperatingFailure);
     const tookMs = performance.now() - startedMs;
-    if (tookMs >= slowCommandMs) await sleep(Math.min(tookMs, pacingLimits.pauseMsMax));
+    this.#fastestMs = Math.min(tookMs, this.#fastestMs + forgottenMsPerCommand);
+    const delayMs = tookMs - this.#fastestMs;
+    if (delayMs >= lateMs) await sleep(Math.min(delayMs, pacingLimits.pauseMsMax));
   }
 }

@@ -148,10 +148,10 @@ async function startWithAcceptedImport(t: TestContext, parts: number, definition
     t.mock.timers.tick(1_000);
   };
   const countImported = () => member.replica.market.items.length - definition.items.length;
-  return { store: member.store, replica: member.replica, submit, tick, countImported };
+  return { ...member, submit, tick, countImported };
 }
 
-test("an order waits for one part of an import at most, although the leader and front-ends all submit parts", async (t) => {
+test("an order waits for one part of an import, although the leader and front-ends all submit parts", async (t) => {
   const { submit, tick, countImported } = await startWithAcceptedImport(t, 30);
   tick();
   const steps = Array.from({ length: 10 }, () => submit({ kind: "apply-import" }));
@@ -170,6 +170,21 @@ test("a leader finishes an abandoned import after a single tick", async (t) => {
   assert.equal(countImported(), 0);
   tick();
   while (countImported() < 30) await turn();
+});
+
+test("a leader that is closed during an import proposes no further part, although its log still says that it leads", async (t) => {
+  const { log, store, replica, tick } = await startWithAcceptedImport(t, 30);
+  const written = Promise.withResolvers<void>();
+  t.mock.method(store, "waitForCapacity", async (priority?: string) => priority && written.promise);
+  tick();
+  await turn();
+  const { leadership } = log;
+  t.mock.getter(log, "leadership", () => leadership);
+  await replica.close();
+  const { mock: append } = t.mock.method(log, "append", () => assert.fail("the log is closed"));
+  written.resolve();
+  await turn();
+  assert.equal(append.callCount(), 0);
 });
 
 test("while the store is nearly full, an import waits and orders go on", async (t) => {

@@ -179,6 +179,7 @@ export class Replica {
   readonly #recentHashes: { readonly position: number; readonly hash: string }[] = [];
   #activePosition = 0;
   #isLogLost = false;
+  #isClosed = false;
   #lastProposedTerm: number | undefined;
 
   constructor(options: ReplicaOptions) {
@@ -399,6 +400,7 @@ export class Replica {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     clearInterval(this.#tickTimer);
     if (this.#leaderTerm !== undefined) this.#options.highestPosition?.raise(this.#market.position);
     this.#proposals.abandon();
@@ -412,11 +414,11 @@ export class Replica {
 
   /**
    * The term in which this replica may append commands, or `undefined`. It must lead, must have applied all entries
-   * of earlier leaders, and the market must have all of its initial items.
+   * of earlier leaders, and the market must have all of its initial items. A closed log may still say that it leads.
    */
   #appendableTerm(): Term | undefined {
     const { leading, term } = this.#log.leadership;
-    const established = leading && this.#leaderTerm?.term === term && !this.#isLogLost;
+    const established = leading && this.#leaderTerm?.term === term && !this.#isLogLost && !this.#isClosed;
     return established && isBootstrapped(this.#market) ? term : undefined;
   }
 

@@ -99,11 +99,9 @@ export async function submitImport(
 
 /** Resolves when no accepted import remains to be applied. */
 export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
-  for (let deadlineMs = context.now() + importLimits.stalledMs; context.now() < deadlineMs; ) {
+  for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
     const reply = await submitCommand(context, { kind: "apply-import" });
-    if (reply?.kind !== "import") continue;
-    if (reply.parts === 0) return reply.position;
-    deadlineMs = context.now() + importLimits.stalledMs;
+    if (reply?.kind === "import" && reply.parts === 0) return reply.position;
   }
   return importOutcomeUnknownProblem;
 }

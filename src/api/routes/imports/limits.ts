@@ -36,10 +36,10 @@ export const importLimits = {
   /** Maximum number of skipped unknown items that a reply lists. */
   listedUnknown: 10_000,
   /**
-   * How long the front-end waits for the next part of a committed import to be applied, before telling the client that
-   * the outcome is unknown. The whole import has no deadline, because it gives way to orders.
+   * How long the front-end waits for a committed import to be applied, before telling the client that the outcome is
+   * unknown.
    */
-  stalledMs: 120_000,
+  carryOutMs: 120_000,
   /** How long an import's connection may stay idle while the client waits for the reply. */
   replyMs: 10 * 60_000,
 } as const;
