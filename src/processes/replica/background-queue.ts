@@ -7,6 +7,7 @@
  * thread gets a processor to finish the marking.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { AsyncMutex } from "../../lib/async-mutex.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { pacingLimits } from "../../lib/pacing.ts";
 
@@ -25,7 +26,7 @@ export interface BackgroundQueueOwner {
 
 export class BackgroundQueue {
   readonly #owner: BackgroundQueueOwner;
-  #lastTurn: Promise<void> = Promise.resolve();
+  readonly #turns = new AsyncMutex();
   /** The time of the fastest recent command. With this baseline, a slow disk or network alone causes no pauses. */
   #fastestMs = Number.POSITIVE_INFINITY;
 
@@ -37,9 +38,9 @@ export class BackgroundQueue {
    * Calls `propose` exactly once, after all earlier turns, and resolves when its own turn has ended. It is also called
    * if the store has failed or the leadership has ended, so that the command's submitter gets an answer.
    */
-  add(propose: () => void): Promise<void> {
-    this.#lastTurn = this.#lastTurn.then(() => this.#takeTurn(propose));
-    return this.#lastTurn;
+  async add(propose: () => void): Promise<void> {
+    const endTurn = await this.#turns.next();
+    await this.#takeTurn(propose).finally(endTurn);
   }
 
   async #takeTurn(propose: () => void): Promise<void> {

@@ -142,13 +142,18 @@ async function startWithAcceptedImport(t: TestContext, parts: number, definition
     const item = { name: `New ${i}`, priceMinor: 5, quantity: 6 };
     await submit(stageImportCommand(idempotencyKeyId(i + 1), i, [{ kind: "add-item", item }]));
   }
-  await submit({ kind: "commit-import", id: idempotencyKeyId(50), import: [1, 2, 3, 4], parts });
+  const accepted = await submit({
+    kind: "commit-import",
+    id: idempotencyKeyId(50),
+    import: [1, 2, 3, 4],
+    parts,
+  });
   const tick = () => {
     pass(1_000);
     t.mock.timers.tick(1_000);
   };
   const countImported = () => member.replica.market.items.length - definition.items.length;
-  return { ...member, submit, tick, countImported };
+  return { ...member, submit, accepted, tick, countImported };
 }
 
 test("an order waits for one part of an import, although the leader and front-ends all submit parts", async (t) => {
@@ -165,10 +170,13 @@ test("an order waits for one part of an import, although the leader and front-en
   await Promise.all(steps);
 });
 
-test("a leader finishes an abandoned import after a single tick", async (t) => {
-  const { tick, countImported } = await startWithAcceptedImport(t, 30);
-  assert.equal(countImported(), 0);
+test("a leader finishes an abandoned import one part at a time, so that an order waits for one part at most", async (t) => {
+  const { submit, accepted, tick, countImported } = await startWithAcceptedImport(t, 30);
   tick();
+  const bought = await submit(buyLampCommand(51));
+  assert.ok(typeof accepted !== "string" && typeof bought !== "string");
+  assert.equal(bought.position - accepted.position, 2, "only the tick precedes the order");
+  // No further tick is needed.
   while (countImported() < 30) await turn();
 });
 

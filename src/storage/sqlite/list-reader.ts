@@ -6,11 +6,11 @@
  * shared reader thread, which normally reads single orders, serves these requests too.
  */
 
+import { AsyncMutex } from "../../lib/async-mutex.ts";
 import { unavailableFailure } from "../../lib/failure.ts";
 import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-report.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
-import { AsyncMutex } from "./async-mutex.ts";
 import type { ReadThread } from "./store-thread.ts";
 
 /**

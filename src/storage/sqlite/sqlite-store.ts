@@ -18,6 +18,7 @@
 import { setImmediate } from "node:timers/promises";
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
+import { AsyncMutex } from "../../lib/async-mutex.ts";
 import type { ByteWriter } from "../../lib/bytes.ts";
 import { OperatingFailure, unavailableFailure } from "../../lib/failure.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
@@ -42,7 +43,6 @@ import type {
 } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import { statePartBytes } from "../store/snapshot-state.ts";
-import { AsyncMutex } from "./async-mutex.ts";
 import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
 import type { DirectoryLock } from "./file/directory-lock.ts";
 import type { StateSize } from "./file/thread-messages.ts";
