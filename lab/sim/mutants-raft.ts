@@ -56,9 +56,9 @@ export const raftMutants: MutantTable = {
   },
   "no-pre-vote": {
     rule: "a replica that cannot win an election does not increase the term",
-    file: "replication/raft/step.ts",
-    from: "else if (raft.now >= raft.electionAt) startPreVote(raft);",
-    to: "else if (raft.now >= raft.electionAt) startElection(raft, false);",
+    file: "replication/raft/election.ts",
+    from: "!isDiskHung(raft)) startPreVote(raft);",
+    to: "!isDiskHung(raft)) startElection(raft, false);",
   },
   "no-check-quorum": {
     rule: "a leader without answers from a majority steps down",

@@ -11,8 +11,8 @@ export const readMutants: MutantTable = {
   "new-leader-does-not-wait": {
     rule: "a new leader commits nothing until the leases of former leaders have expired",
     file: "replication/raft/election.ts",
-    from: "formerLeasesExpireAt: raft.now + (raft.leasesDrained ? 0 : formerLeaseWaitMs(raft)),",
-    to: "formerLeasesExpireAt: raft.now,",
+    from: "formerHolders: new Map(raft.leasesDrained ? [] : raft.possibleHolders),",
+    to: "formerHolders: new Map(),",
   },
   "transfer-without-draining": {
     rule: "leadership is transferred only after all leases have expired",

@@ -22,6 +22,8 @@ export type OrderNumber = Branded<"OrderNumber">;
 export type ItemId = Branded<"ItemId">;
 /** An order replica's id, from 1. The replica with the highest id is preferred as leader. */
 export type ReplicaId = Branded<"ReplicaId">;
+/** Identifies one run of a front-end's process. The front-end draws this number at random when it starts. */
+export type FrontendId = Branded<"FrontendId">;
 /** Identifies a front-end's session with the market. It is the position of the command that opened the session. */
 export type SessionId = Branded<"SessionId">;
 /**
@@ -46,5 +48,6 @@ export const term = brandedConstructor<Term>("term");
 export const orderNumber = brandedConstructor<OrderNumber>("order number");
 export const itemId = brandedConstructor<ItemId>("item id");
 export const replicaId = brandedConstructor<ReplicaId>("replica id");
+export const frontendId = brandedConstructor<FrontendId>("front-end id");
 export const sessionId = brandedConstructor<SessionId>("session id");
 export const ticks = brandedConstructor<Ticks>("ticks");

@@ -123,3 +123,6 @@ export const paidAmountsSince = 14;
 
 /** From this version, a search for items can look for each word by itself. */
 export const wordSearchSince = 14;
+
+/** From this version, replicas tell each other who holds a cache lease, and a new leader asks those holders to surrender. */
+export const surrendersSince = 15;

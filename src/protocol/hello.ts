@@ -24,7 +24,7 @@ export interface Hello {
   readonly id: number;
   /**
    * For an order replica, a number that increases with every start of the process. A front-end sends a random number,
-   * which receivers do not compare.
+   * which identifies this run of its process as a holder of leases.
    */
   readonly incarnation: number;
 }

@@ -68,6 +68,12 @@ export const leaseRecall = frame(23, record("a message", { session: varint() }))
 export const leaseEnd = frame(24, record("a message", { session: varint() }));
 export type LeaseEnd = CodecValue<typeof leaseEnd>;
 
+/** New leader → front-end: give up any lease of a term before `term`. Needs rules 15. The reply is `surrender`. */
+export const surrenderRequest = frame(83, record("a message", { term: varint<Term>() }));
+
+/** Front-end → new leader: the front-end has no lease of a term before `term`, and will never accept one. */
+export const surrender = frame(84, record("a message", { term: varint<Term>() }));
+
 /**
  * Which cached replies a log entry may affect:
  * - `items`: only the replies for the listed items;

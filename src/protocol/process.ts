@@ -592,6 +592,8 @@ export interface RunningProcess {
    * not the leader. If the method is missing, callers assume true.
    */
   leadOn?(forMs: number): boolean;
+  /** Order replicas: transfers the leadership before `stop`. Resolves within a second, also without a successor. */
+  handOver?(): Promise<void>;
   /** Order replicas: recompute the state hash from the rows of the store. Returns a `StateDigest`. */
   digest?(): Promise<unknown>;
   /** Stop cleanly: finish what was accepted, close files and sockets. */

@@ -21,6 +21,8 @@ import {
   leaseRecall,
   leaseRequest,
   preAcknowledgedInvalidation,
+  surrender,
+  surrenderRequest,
 } from "./lease.ts";
 
 const failureCode = choice(Object.keys(failures) as FailureCode[]);
@@ -209,6 +211,8 @@ export const serviceFrames = {
   leaseGrant,
   leaseRecall,
   leaseEnd,
+  surrenderRequest,
+  surrender,
   invalidation,
   acknowledgement,
   claim,

@@ -3,7 +3,7 @@
  * invalidation to every lease session. It never ends a session on its own: either the holder confirms that it has
  * stopped answering from its cache, or the lease must expire.
  */
-import { logIndex } from "../../src/lib/units.ts";
+import { frontendId, logIndex } from "../../src/lib/units.ts";
 import type { LeaseSession } from "./lease-session.ts";
 import type { SimReplica } from "./replica.ts";
 
@@ -44,7 +44,7 @@ export class LeaseServer {
 
   #requestLeaseFromCore(holder: number, fresh: boolean): number | undefined {
     this.#grantedLeaseMs = undefined;
-    this.#replica.step({ kind: "lease", holder, fresh });
+    this.#replica.step({ kind: "lease", holder, fresh, frontend: frontendId(holder) });
     return this.#grantedLeaseMs;
   }
 

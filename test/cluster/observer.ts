@@ -53,7 +53,7 @@ export class CoverageObserver {
   before(raft: Raft, input: Input): void {
     const coverage = this.#coverage;
     this.#commitBeforeStep = raft.commit;
-    this.#formerLeasesExpireAt = raft.leaderState?.formerLeasesExpireAt ?? 0;
+    this.#formerLeasesExpireAt = Math.max(0, ...(raft.leaderState?.formerHolders.values() ?? []));
     this.#termBeforeStep = raft.term;
     this.#wasLeader = raft.role === "leader";
     this.#wasDoubtful = raft.doubtful;
@@ -210,7 +210,7 @@ export class CoverageObserver {
 
   #observeLeases(raft: Raft, leaderState: LeaderState, tick: boolean): void {
     const coverage = this.#coverage;
-    const waits = raft.now < leaderState.formerLeasesExpireAt;
+    const waits = raft.now < Math.max(...leaderState.formerHolders.values());
     if (this.#wasLeader && this.#formerLeasesExpireAt > raft.now && !waits)
       coverage.reached("a late vote reported drained leases");
     if (raft.commit > this.#commitBeforeStep && this.#commitWaitedForLease && tick)

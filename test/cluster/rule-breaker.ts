@@ -70,7 +70,7 @@ export function breakRule(raft: Raft, cluster: LogCluster): void {
   const { leaderState } = raft;
   if (leaderState === undefined) return;
   if (cluster.broken === "leads with a hung disk") raft.disk.pendingMs = 0;
-  if (cluster.broken === "does not wait") leaderState.formerLeasesExpireAt = raft.now;
+  if (cluster.broken === "does not wait") leaderState.formerHolders.clear();
   if (cluster.broken === "recovers by a majority") grantRecoveryEarly(raft, leaderState, cluster, false);
   if (cluster.broken === "recovers amid a change") grantRecoveryEarly(raft, leaderState, cluster, true);
   if (cluster.broken === "learners count")

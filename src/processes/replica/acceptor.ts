@@ -7,6 +7,7 @@ import { unreachable } from "../../lib/assert.ts";
 import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
+import { frontendId } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
@@ -49,7 +50,7 @@ export function createAcceptor(connection: Connection, options: AcceptorOptions)
 }
 
 function acceptFrontend(hello: Hello, connection: Connection, replica: Replica): ConnectionHandler {
-  const link = new FrontendLink(hello.name, connection);
+  const link = new FrontendLink(hello.name, frontendId(hello.incarnation), connection);
   link.knownRules = Math.max(1, hello.id);
   replica.join(link);
   return {
@@ -74,6 +75,8 @@ function handleFrontendFrame(replica: Replica, link: FrontendLink, kind: number,
       return replica.leases.claim(link, serviceFrames.claim.read(body));
     case serviceFrames.leaseEnd.kind:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
+    case serviceFrames.surrender.kind:
+      return replica.leases.surrendered(link, serviceFrames.surrender.read(body).term);
     case serviceFrames.traced.kind:
       link.traced.push(serviceFrames.traced.read(body));
       return;

@@ -5,6 +5,7 @@
 import type { FailureCode } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { OutgoingFrame } from "../../lib/net/frame.ts";
+import type { FrontendId } from "../../lib/units.ts";
 import {
   createRequester,
   FrameBatcher,
@@ -15,6 +16,7 @@ import { type SubmissionOutcome, serviceFrames } from "../../protocol/service.ts
 
 export class FrontendLink {
   readonly name: string;
+  readonly id: FrontendId;
   /** The replica sends its replies to this front-end's read requests through this object. */
   readonly requester: Requester;
   /** The newest version of the market's rules that this front-end supports, according to its own report. */
@@ -27,8 +29,9 @@ export class FrontendLink {
   readonly #connection: Connection;
   readonly #outcomes: FrameBatcher<SubmissionOutcome>;
 
-  constructor(name: string, connection: Connection) {
+  constructor(name: string, id: FrontendId, connection: Connection) {
     this.name = name;
+    this.id = id;
     this.requester = createRequester(connection);
     this.#connection = connection;
     this.#outcomes = new FrameBatcher(connection, serviceFrames.outcomes, (outcome) =>

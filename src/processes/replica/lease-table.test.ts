@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { emptyMarket } from "../../app/schema.ts";
-import { itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
+import { frontendId, itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
 import { combinePendingEffects } from "../../market/core/write-set.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
 import { claimLimits } from "../../protocol/lease.ts";
@@ -50,9 +50,9 @@ function createTable() {
     now: () => state.now,
     onEvent: ({ kind, holder, session }) => events.push(`${kind} ${holder} ${session}`),
   });
-  const frontend = (name: string) => {
+  const frontend = (name: string, id = 1) => {
     const connection = new FakeConnection();
-    const link = new FrontendLink(name, connection.asConnection());
+    const link = new FrontendLink(name, frontendId(id), connection.asConnection());
     let requests = 0;
     return {
       connection,

@@ -15,8 +15,9 @@ import { ByteWriter } from "../../lib/bytes.ts";
 import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { preEncodedFrame } from "../../lib/net/frame.ts";
-import { type LogIndex, logIndex, type Position } from "../../lib/units.ts";
+import { type LogIndex, logIndex, type Position, type Term } from "../../lib/units.ts";
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
+import { surrendersSince } from "../../market/versions.ts";
 import type {
   Acknowledgement,
   Claim,
@@ -51,7 +52,7 @@ const encodedInvalidation = preEncodedFrame(serviceFrames.invalidation);
 const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalidation);
 
 /** The connection to a front-end. Sending on it closes it if the front-end has stopped reading. */
-type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;
+type LeaseLink = Pick<FrontendLink, "name" | "id" | "knownRules" | "send" | "sendWithNext">;
 
 /** A cache invalidation that the front-end must acknowledge: its log index, and when it was sent. */
 interface SentInvalidation {
@@ -138,7 +139,7 @@ export class LeaseTable {
     const held = this.#sessions.get(link);
     if (held?.number === session) {
       held.confirmed = true;
-      const remainingMs = this.#owner.leases.grant(session, false);
+      const remainingMs = this.#owner.leases.grant(session, false, link.id);
       if (remainingMs !== undefined) {
         this.#sendGrant(link, request, held, remainingMs, leaderTerm);
         return;
@@ -149,7 +150,7 @@ export class LeaseTable {
       return;
     }
     const number = ++this.#lastSessionNumber;
-    const remainingMs = this.#owner.leases.grant(number, true);
+    const remainingMs = this.#owner.leases.grant(number, true, link.id);
     if (remainingMs === undefined) {
       // No lease can be granted at the moment. If the front-end already has one, keep its session, because the
       // front-end relies on that lease until it expires.
@@ -174,7 +175,7 @@ export class LeaseTable {
 
   /**
    * Confirms this leadership with a heartbeat round, and then retries a refused lease request. A lease's duration is
-   * counted from the last confirmed round, so an idle leader, which has no recent one, cannot grant it at once.
+   * counted from the last confirmed round that named the front-end, so a first request cannot be granted at once.
    */
   #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
     this.#deferredRequests.set(link, request);
@@ -239,6 +240,16 @@ export class LeaseTable {
     if (this.#sessions.get(link)?.number !== session) return;
     this.#owner.leases.end(session);
     this.leave(link);
+  }
+
+  /** Asks the front-end to give up a former leader's lease, if this replica leads in `term` and waits for that. */
+  requestSurrender(link: LeaseLink, term: Term): void {
+    if (link.knownRules >= surrendersSince && this.#owner.leases.surrenders?.isAwaited(link.id))
+      link.send(serviceFrames.surrenderRequest, { term });
+  }
+
+  surrendered(link: LeaseLink, term: Term): void {
+    this.#owner.leases.surrenders?.record(link.id, term);
   }
 
   /**

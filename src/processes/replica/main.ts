@@ -475,6 +475,7 @@ function supervisorHandlers(
     metrics: () => replicaMetricSamples(status(), log, replica, store),
     changeMembers: openedLog.changeMembers,
     leadOn: openedLog.leadOn,
+    handOver: async () => openedLog.handOver?.(),
     digest: async () => formatDigest(await scrubber.check(false)),
   };
 }

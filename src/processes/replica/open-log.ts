@@ -25,6 +25,8 @@ export interface OpenedLog {
   changeMembers(change: MemberChange): MemberChangeRefusal | undefined;
   /** Postpones leadership transfers for `forMs`, so that this replica keeps leading. See `RunningProcess.leadOn`. */
   leadOn(forMs: number): boolean;
+  /** See `RunningProcess.handOver`. A log in etcd or PostgreSQL gives up its leadership when it is closed. */
+  handOver?(): Promise<void>;
   /**
    * Checks that etcd or PostgreSQL still has the last entry of a state copied from a peer. Await this before using that
    * state; see `EngineLog.confirmEntryExists`.
@@ -87,6 +89,7 @@ async function openEmbeddedLog({ config, stored, random, host, onRoom }: OpenLog
           : { kind: "remove", id: replicaId(change.id) },
       ),
     leadOn: (forMs) => log.postponeTransfer(forMs),
+    handOver: () => log.handOver(),
     setStoreHasRoom: (room) => log.setReaderHasRoom(room),
   };
 }

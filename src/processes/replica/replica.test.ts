@@ -8,6 +8,7 @@ import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } fro
 import { holdRules } from "../../features/holds/requests.ts";
 import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
 import {
+  frontendId,
   itemId,
   type LogIndex,
   logIndex,
@@ -86,7 +87,7 @@ type Member = ReturnType<ReturnType<typeof createReplicaGroup>["start"]>;
 /** Connects a fake front-end to the replica, and returns helpers that submit commands and wait for frames. */
 function connectFrontend({ replica, failed }: Member) {
   const connection = new FakeConnection();
-  const link = new FrontendLink("frontend-1", connection.asConnection());
+  const link = new FrontendLink("frontend-1", frontendId(1), connection.asConnection());
   replica.join(link);
   let correlationId = 0;
   const orFailure = <T>(awaited: Promise<T>): Promise<T> => Promise.race([awaited, failed]);

@@ -23,7 +23,7 @@ import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import type { LogIndex, Position, ReplicaId, Term } from "../../lib/units.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
-import { integritySince } from "../../market/versions.ts";
+import { integritySince, surrendersSince } from "../../market/versions.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
@@ -251,6 +251,7 @@ export class Replica {
       compactable: (flushed) => options.shipper?.compactable(flushed) ?? flushed,
       onBatch: options.onApplied,
     });
+    this.#enableSurrendersIfAdopted();
     log.onLeadership(() => this.#onLeadershipChanged());
     this.#tickTimer = setInterval(() => this.#tick(), tickMs);
     this.#applierRun = this.#applier.run().catch(options.onFatal);
@@ -302,6 +303,7 @@ export class Replica {
   join(link: FrontendLink): void {
     this.#frontendLinks.add(link);
     link.send(serviceFrames.leadership, this.#leadershipNotice());
+    this.leases.requestSurrender(link, this.#log.leadership.term);
   }
 
   /**
@@ -458,6 +460,7 @@ export class Replica {
     if (leading) this.#startTerm(term);
     else this.#proposals.abandon();
     this.#sendLeadershipNotice();
+    for (const link of this.#frontendLinks) this.leases.requestSurrender(link, term);
   }
 
   /**
@@ -706,7 +709,12 @@ export class Replica {
       before.hasParts === now.hasParts;
     if (isSame && before.stalled === now.stalled && before.gate.changed === now.gate.changed) return;
     this.#lastAnnouncement = now;
+    this.#enableSurrendersIfAdopted();
     this.#sendLeadershipNotice();
+  }
+
+  #enableSurrendersIfAdopted(): void {
+    if (this.#market.rules.version >= surrendersSince) this.#log.leases.surrenders?.enable();
   }
 }
 

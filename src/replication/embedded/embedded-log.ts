@@ -12,10 +12,13 @@ import type { Connection } from "../../lib/net/connection.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import { RestingTimer } from "../../lib/net/resting-timer.ts";
 import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import { within } from "../../lib/waiting.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import { PendingAppends } from "../log/pending-appends.ts";
 import type { CommittedEntry, Leadership, Leases, LogEntry, ReplicatedLog } from "../log/port.ts";
 import type { Effect, Input } from "../raft/effect.ts";
+import { isHandingOver } from "../raft/leadership-transfer.ts";
+import { awaitsSurrender } from "../raft/lease-roster.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 import { logLimits } from "../raft/log-limits.ts";
 import { type LogBase, LogView } from "../raft/log-view.ts";
@@ -71,6 +74,8 @@ export class EmbeddedLog implements ReplicatedLog {
   #grantedLeaseMs: number | undefined;
   #nextPersisted: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly #whenClosed: PromiseWithResolvers<void> = Promise.withResolvers();
+  /** Set once `handOver` waits for a successor. */
+  #handedOver: PromiseWithResolvers<void> | undefined;
   #compacting = false;
   /** Whether the disk that holds this replica's store has free space. */
   #storeHasDiskSpace = true;
@@ -278,7 +283,7 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * A leader normally hands leadership to a replica with a higher id. This suspends that preference for `forMs`
+   * A leader at rest hands leadership to a replica with a higher id. This suspends that preference for `forMs`
    * milliseconds. Returns whether this replica leads and has no transfer in progress.
    */
   postponeTransfer(forMs: number): boolean {
@@ -286,6 +291,17 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#step({ kind: "postpone-transfer", forMs });
     const { leaderState } = this.#raft;
     return leaderState !== undefined && leaderState.transfer === undefined;
+  }
+
+  /**
+   * Prepares for a stop: this replica no longer wants to lead, and a leader transfers its leadership. Resolves when the
+   * successor leads, when there is none, or after `raftTimes.handOverMs`.
+   */
+  async handOver(): Promise<void> {
+    this.#step({ kind: "stopping" });
+    if (this.#raft.leaderState?.transfer === undefined) return;
+    this.#handedOver ??= Promise.withResolvers();
+    await within(raftTimes.handOverMs, this.#handedOver.promise);
   }
 
   quiesce(): void {
@@ -310,15 +326,22 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   readonly leases: Leases = {
-    grant: (holder, fresh) => {
+    grant: (holder, fresh, frontend) => {
       this.#grantedLeaseMs = undefined;
-      this.#step({ kind: "lease", holder, fresh });
+      this.#step({ kind: "lease", holder, fresh, frontend });
       return this.#grantedLeaseMs;
     },
     acknowledge: (holder, through) => this.#step({ kind: "lease-acknowledged", holder, through }),
     end: (holder) => this.#step({ kind: "lease-ended", holder }),
     onRecall: (listener) => {
       this.#leaseRecallListener = listener;
+    },
+    surrenders: {
+      enable: () => {
+        if (!this.#raft.sendsRosters) this.#step({ kind: "send-rosters" });
+      },
+      isAwaited: (frontend) => awaitsSurrender(this.#raft, frontend),
+      record: (frontend, term) => this.#step({ kind: "lease-surrendered", frontend, term }),
     },
   };
 
@@ -451,6 +474,7 @@ export class EmbeddedLog implements ReplicatedLog {
     )
       this.#tickTimer.wake();
     if (leadershipChanged) this.#announceLeadership();
+    if (this.#handedOver !== undefined && !isHandingOver(this.#raft)) this.#handedOver.resolve();
   }
 
   #performEffect(effect: Exclude<Effect, { kind: "leadership" }>): void {

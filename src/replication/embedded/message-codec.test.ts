@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
-import { logIndex, replicaId, term } from "../../lib/units.ts";
+import { frontendId, logIndex, replicaId, term } from "../../lib/units.ts";
 import { applyChange, bootstrapMembership, encodeMembership } from "../raft/membership.ts";
-import type { DiskSpace, Entry, Message, Readiness } from "../raft/message.ts";
+import { type DiskSpace, type Entry, type Message, type Readiness, unknownRoster } from "../raft/message.ts";
 import { frameForMessage, readMessage } from "./message-codec.ts";
 
 const sender = { id: replicaId(2), incarnation: 7 };
@@ -26,6 +26,10 @@ const replyFields = {
   readiness: fc.constantFrom<Readiness[]>("ready", "not-ready", "recovering"),
   knowsMembers: fc.boolean(),
 };
+const arbitraryRoster = fc.oneof(
+  fc.constant(unknownRoster),
+  fc.array(fc.integer({ min: 1, max: 2 ** 47 }).map(frontendId), { maxLength: 3 }),
+);
 const arbitraryCommand = fc.tuple(fc.constant("command" as const), fc.uint8Array({ maxLength: 40 }));
 const arbitraryMembership = fc
   .tuple(fc.uniqueArray(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 7 }), fc.string())
@@ -64,6 +68,7 @@ const arbitraryMessagesByKind = {
     requestIncarnation: arbitraryNumber,
     ballot: fc.constantFrom("granted", "doubtful", "refused", "abstained"),
     leasesDrained: fc.boolean(),
+    roster: arbitraryRoster,
   }),
   append: fc
     .record({
@@ -76,6 +81,7 @@ const arbitraryMessagesByKind = {
       base: arbitraryIndex,
       round: arbitraryNumber,
       caughtUpIncarnation: arbitraryNumber,
+      roster: arbitraryRoster,
     })
     .map((each) => ({ ...each, entries: entriesAfterIndex(each.prevIndex, each.entries) })),
   received: fc.record({ kind: fc.constant("received"), ...envelopeFields, ...replyFields }),
@@ -142,6 +148,22 @@ for (const [kind, arbitrary] of Object.entries(arbitraryMessagesByKind)) {
   });
 }
 
+test("a roster that includes the unknown front-end is sent in the frames that replicas before rules 15 read", () => {
+  const envelope = { from: sender.id, to: receiverId, incarnation: sender.incarnation, term: term(5) };
+  const roster = [frontendId(9), ...unknownRoster];
+  const vote = { pre: false, requestIncarnation: 6, ballot: "granted", leasesDrained: true } as const;
+  const indexes = { prevIndex: logIndex(8), prevTerm: term(4), commit: logIndex(7), base: logIndex(1) };
+  const append = { ...indexes, round: 2, caughtUpIncarnation: 3, entries: [] };
+  const cases = [
+    [{ ...envelope, kind: "vote-reply", ...vote, roster }, 33, [5, 0, 6, 0, 1]],
+    [{ ...envelope, kind: "append", ...append, roster }, 34, [5, 8, 4, 7, 1, 2, 3]],
+  ] as const;
+  for (const [message, kind, bytes] of cases) {
+    assert.deepEqual([frameForMessage(message).kind, [...encode(message)]], [kind, bytes]);
+    assert.deepEqual(decode(kind, new Uint8Array(bytes)), { ...message, roster: unknownRoster });
+  }
+});
+
 test("a truncated Raft message fails to decode, unless it is an append message cut between two entries", () => {
   let refused = 0;
   fc.assert(
@@ -177,7 +199,7 @@ test("a Raft message with trailing bytes fails to decode, unless they form furth
 });
 
 test("decoding random bytes either yields a Raft message or throws DecodeError, and never another error", () => {
-  const kinds = fc.oneof(fc.integer({ min: 32, max: 38 }), fc.nat(255));
+  const kinds = fc.oneof(fc.integer({ min: 32, max: 45 }), fc.nat(255));
   const bytes = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 60 }).map((each) => new Uint8Array(each)),

@@ -11,14 +11,15 @@ import {
   choice,
   constant,
   type Fields,
+  list,
   listUntilEnd,
   record,
   varint,
 } from "../../lib/codec.ts";
 import { frame, type OutgoingFrame } from "../../lib/net/frame.ts";
-import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import { type FrontendId, type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
 import { decodeMembership } from "../raft/membership.ts";
-import type { Entry, Message } from "../raft/message.ts";
+import { type Entry, type Message, unknownFrontend, unknownRoster } from "../raft/message.ts";
 
 const number = varint();
 const index = varint<LogIndex>();
@@ -43,11 +44,17 @@ const appendReplyFields = {
 
 type EnvelopeFieldName = "kind" | "from" | "to" | "incarnation" | "term";
 
-/** For each kind of Raft message: the type code of its frame, and the codecs of the fields that follow the term. */
+/**
+ * For each kind of Raft message: the type code of its frame, and the codecs of the fields that follow the term.
+ *
+ * A message with a roster has a second frame, in which the roster follows the term. Replicas before rules 15 know only
+ * the first frame, which stands for `unknownRoster`.
+ */
 const messageFormats: {
   readonly [Kind in Message["kind"]]: readonly [
     frame: number,
-    Fields<Omit<Extract<Message, { kind: Kind }>, EnvelopeFieldName>>,
+    Fields<Omit<Extract<Message, { kind: Kind }>, EnvelopeFieldName | "roster">>,
+    frameWithRoster?: number,
   ];
 } = {
   "vote-request": [32, { pre: boolean, lastIndex: index, lastTerm: term, transfer: boolean }],
@@ -59,6 +66,7 @@ const messageFormats: {
       ballot: choice(["granted", "doubtful", "refused", "abstained"]),
       leasesDrained: boolean,
     },
+    44,
   ],
   append: [
     34,
@@ -71,6 +79,7 @@ const messageFormats: {
       caughtUpIncarnation: number,
       entries: entriesCodec,
     },
+    45,
   ],
   accepted: [35, { ...appendReplyFields, match: index }],
   rejected: [36, { ...appendReplyFields, prevIndex: index, hintIndex: index, hintTerm: term }],
@@ -84,15 +93,24 @@ const messageFormats: {
 };
 
 const formatsByFrameKind = new Map(
-  Object.entries(messageFormats).map(([kind, [code, fields]]) => {
-    const content: Codec<object> = record(kind, { kind: constant(kind), term, ...fields });
-    return [code, frame(code, content)];
+  Object.entries(messageFormats).flatMap(([kind, [code, fields, codeWithRoster]]) => {
+    const format = (frameKind: number, roster: object) => {
+      const content: Codec<object> = record(kind, { kind: constant(kind), term, ...roster, ...fields });
+      return [frameKind, frame(frameKind, content)] as const;
+    };
+    if (codeWithRoster === undefined) return [format(code, {})];
+    return [
+      format(code, { roster: constant(unknownRoster) }),
+      format(codeWithRoster, { roster: list(varint<FrontendId>()) }),
+    ];
   }),
 );
 
 /** Returns the frame type (type code and encoder) for sending this Raft message. */
-export function frameForMessage({ kind }: Message): OutgoingFrame<Message> {
-  return present(formatsByFrameKind.get(messageFormats[kind][0]), kind);
+export function frameForMessage(message: Message): OutgoingFrame<Message> {
+  const [code, , codeWithRoster = code] = messageFormats[message.kind];
+  const hasRoster = "roster" in message && !message.roster.includes(unknownFrontend);
+  return present(formatsByFrameKind.get(hasRoster ? codeWithRoster : code), message.kind);
 }
 
 export interface Sender {

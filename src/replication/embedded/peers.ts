@@ -49,7 +49,7 @@ export interface PeerEvents {
   message(message: Message): void;
   connected(peer: ReplicaId): void;
   lost(peer: ReplicaId): void;
-  /** Called when a connection to the peer is refused, which means that its process has exited. */
+  /** A hint that the peer's process has exited: its connection has closed, or a new one was refused. */
   gone(peer: ReplicaId): void;
 }
 
@@ -117,14 +117,15 @@ export class Peers {
     const before = this.#incomingByPeer.get(from.id);
     if (before !== undefined && before.incarnation > from.incarnation) connection.close();
     else {
-      if (before !== undefined && before.connection !== connection) before.connection.close();
       this.#incomingByPeer.set(from.id, { incarnation: from.incarnation, connection });
+      if (before !== undefined && before.connection !== connection) before.connection.close();
     }
     return {
       frame: (kind, body) => this.#events.message(readMessage(kind, body, from, this.#ownId)),
       closed: () => {
-        if (this.#incomingByPeer.get(from.id)?.connection === connection)
-          this.#incomingByPeer.delete(from.id);
+        if (this.#incomingByPeer.get(from.id)?.connection !== connection) return;
+        this.#incomingByPeer.delete(from.id);
+        this.#events.gone(from.id);
       },
     };
   }

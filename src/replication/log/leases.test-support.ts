@@ -6,13 +6,14 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
-import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { frontendId, type LogIndex, logIndex } from "../../lib/units.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 import { bytes, readCommittedEntries } from "./group.test-support.ts";
 import type { ReplicatedLog } from "./port.ts";
 import type { ConformanceTest, Trial } from "./trial.test-support.ts";
 
 let lastHolderNumber = 0;
+const frontend = frontendId(1);
 
 /** A lease from the point of view of its holder. */
 class LeaseHolder {
@@ -32,7 +33,7 @@ class LeaseHolder {
     return group.until(() => {
       const number = ++lastHolderNumber;
       const askedAt = performance.now();
-      const remainingMs = leader.leases.grant(number, true);
+      const remainingMs = leader.leases.grant(number, true, frontend);
       return remainingMs === undefined ? undefined : new LeaseHolder(leader, number, askedAt + remainingMs);
     });
   }
@@ -40,7 +41,7 @@ class LeaseHolder {
   /** Renews the lease. Returns false if it has already expired. */
   renew(): boolean {
     const askedAt = performance.now();
-    const remainingMs = this.#log.leases.grant(this.#holderNumber, false);
+    const remainingMs = this.#log.leases.grant(this.#holderNumber, false, frontend);
     if (remainingMs !== undefined) this.validUntilMs = Math.max(this.validUntilMs, askedAt + remainingMs);
     return remainingMs !== undefined;
   }
@@ -191,7 +192,7 @@ export function defineLeaseTests(contractTest: (what: string, rule: ConformanceT
   contractTest("followers grant no leases", async (group) => {
     await group.leader();
     for (const { leadership, leases } of group.members()) {
-      if (!leadership.leading) assert.equal(leases.grant(++lastHolderNumber, true), undefined);
+      if (!leadership.leading) assert.equal(leases.grant(++lastHolderNumber, true, frontend), undefined);
     }
   });
 }

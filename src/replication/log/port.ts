@@ -13,10 +13,10 @@
  *    nothing.
  * 5. *Barrier*: `barrier()` returns an index that covers every entry that any member delivered before the
  *    call. It also covers every entry of an earlier term that will ever be delivered.
- * 6. *Leases*: while a lease is live, no member delivers an entry that was appended after the lease was
+ * 6. *Leases*: until a lease has expired or was given up, no member delivers an entry that was appended after the lease was
  *    granted until the holder has acknowledged it. This also holds under a later leader.
  */
-import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
+import type { FrontendId, LogIndex, ReplicaId, Term } from "../../lib/units.ts";
 
 /** Identifies an entry of the log. */
 export interface EntryId {
@@ -48,7 +48,7 @@ export interface Leadership {
 /**
  * Leases for clients outside the Raft group that cache what they read. Until its lease expires, a holder must
  * acknowledge every entry: an entry is committed only once a majority has it *and* every holder has acknowledged it.
- * Only the leader grants leases, and they expire before a later leader commits anything.
+ * Only the leader grants leases, and they end before a later leader commits anything.
  */
 export interface Leases {
   /**
@@ -56,9 +56,9 @@ export interface Leases {
    * used before. Its holder need not acknowledge entries that were appended earlier.
    *
    * Returns the lease's remaining duration in milliseconds, or `undefined` if no lease can be granted. A failed renewal
-   * means that the lease has ended.
+   * means that the lease has ended. A `frontend` that has not asked recently may get no lease before the next `barrier`.
    */
-  grant(holder: number, fresh: boolean): number | undefined;
+  grant(holder: number, fresh: boolean, frontend: FrontendId): number | undefined;
   /** Reports that the lease holder has processed all entries up to the index `through`. */
   acknowledge(holder: number, through: LogIndex): void;
   /** Reports that the holder has given up its lease. */
@@ -68,6 +68,17 @@ export interface Leases {
    * one listener is supported.
    */
   onRecall(listener: () => void): void;
+  /** Lets a new leader commit before the leases of former leaders have expired. Only the embedded log offers this. */
+  readonly surrenders?: Surrenders;
+}
+
+export interface Surrenders {
+  /** Signals that all members understand the messages that name the holders of leases. It cannot be undone. */
+  enable(): void;
+  /** Whether this member has won an election, and waits because the front-end may hold a lease of an earlier term. */
+  isAwaited(frontend: FrontendId): boolean;
+  /** Reports that the front-end has no lease of a term before `term`, and will never accept one. */
+  record(frontend: FrontendId, term: Term): void;
 }
 
 export interface ReplicatedLog {

@@ -1,9 +1,10 @@
 /** The leader's side of Raft's AppendEntries (§5.3): decides which entries to send to each follower, and when. */
 import { assert, present } from "../../lib/assert.ts";
 import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
+import { startRoster } from "./lease-roster.ts";
 import { logLimits } from "./log-limits.ts";
-import type { Entry } from "./message.ts";
-import { type Progress, probeFrom, recordSent, windowHasRoom } from "./progress.ts";
+import { type Entry, unknownRoster } from "./message.ts";
+import { isResponsive, type Progress, probeFrom, recordSent, windowHasRoom } from "./progress.ts";
 import { envelope, type LeaderState, type Raft, send } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 
@@ -18,6 +19,7 @@ export function progressOf(raft: Raft, peer: ReplicaId): Progress {
 function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: readonly Entry[]): void {
   const prevIndex = logIndex(progress.next - 1);
   const incarnation = raft.incarnations.get(to) ?? 0;
+  const { round, roster } = leaderStateOf(raft);
   send(raft, {
     ...envelope(raft, to),
     kind: "append",
@@ -26,8 +28,11 @@ function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: read
     entries,
     commit: raft.commit,
     base: raft.log.base.index,
-    round: leaderStateOf(raft).round,
+    round,
     caughtUpIncarnation: progress.match >= progress.catchUpIndex ? incarnation : 0,
+    // A silent follower may have restarted with an older program, which cannot read a roster. It must still receive the
+    // entry that adopts the newer rules, because there it stops and tells the operator why.
+    roster: isResponsive(progress, raft.now) ? roster : unknownRoster,
   });
   const last = entries.at(-1);
   if (last === undefined) return;
@@ -111,6 +116,7 @@ export function sendFetchedEntries(
 export function startHeartbeatRound(raft: Raft): void {
   const leaderState = leaderStateOf(raft);
   leaderState.round++;
+  startRoster(raft, leaderState);
   leaderState.roundsSent.push({ round: leaderState.round, at: raft.now });
   leaderState.nextHeartbeatAt = raft.now + raftTimes.heartbeatMs;
   for (const [peer, progress] of leaderState.progress) {

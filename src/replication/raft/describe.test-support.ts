@@ -1,7 +1,7 @@
 /** Formats Raft messages, inputs and effects as text, for traces and scenario files. */
 import type { Effect, Input } from "./effect.ts";
 import type { Membership } from "./membership.ts";
-import type { Entry, Message } from "./message.ts";
+import { type Entry, type Message, unknownRoster } from "./message.ts";
 import type { Raft } from "./raft.ts";
 
 export function describeMembers(members: Membership | undefined): string {
@@ -19,6 +19,7 @@ export function describeMessage(message: Message): string {
   // Fields with their usual value are left out.
   const usual: Readonly<Record<string, unknown>> = {
     leasesDrained: false,
+    roster: unknownRoster,
     base: 0,
     readiness: "ready",
     diskSpace: "available",
@@ -27,7 +28,7 @@ export function describeMessage(message: Message): string {
   const said = Object.entries(rest).filter(([key, value]) => usual[key] !== value);
   const details = said.map(([key, value]) => {
     if (!Array.isArray(value)) return `${key}=${value}`;
-    return `${key}=[${value.map(describeEntry).join(" ")}]`;
+    return `${key}=[${(key === "entries" ? value.map(describeEntry) : value).join(" ")}]`;
   });
   return `${kind} ${from}.${incarnation}->${to} term=${term} ${details.join(" ")}`;
 }
@@ -56,6 +57,8 @@ export function describeInput(input: Input): string {
       return `lease ${input.holder} acknowledges ${input.through}`;
     case "lease-ended":
       return `lease ${input.holder} ends`;
+    case "lease-surrendered":
+      return `front-end ${input.frontend} surrenders to term ${input.term}`;
     case "compacted":
     case "restored":
       return `${input.kind} up to ${input.base.index}:${input.base.term}`;

@@ -3,7 +3,7 @@
  * what to do. The core itself uses no network, disk or clock. The driver carries out the effects in order, and reports
  * their results as new inputs.
  */
-import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
+import type { FrontendId, LogIndex, ReplicaId, Term } from "../../lib/units.ts";
 import type { LogBase } from "./log-view.ts";
 import type { Membership, MembershipChange } from "./membership.ts";
 import type { DiskSpace, Entry, Message } from "./message.ts";
@@ -41,13 +41,22 @@ export type Input =
     }
   /** Request a linearizable read index. An `id` is never reused. */
   | { readonly kind: "read"; readonly id: number }
-  /** The peer's process has ended: its connection was reset, and a new one was refused. */
+  /** A hint that the peer's process has ended: its connection has closed, or a new one was refused. It may be false. */
   | { readonly kind: "peer-gone"; readonly peer: ReplicaId }
   /**
    * A client outside the group requests a lease, or renews it. `fresh`: a new lease, whose holder number was never
    * used before.
    */
-  | { readonly kind: "lease"; readonly holder: number; readonly fresh: boolean }
+  | {
+      readonly kind: "lease";
+      readonly holder: number;
+      readonly fresh: boolean;
+      readonly frontend: FrontendId;
+    }
+  /** The front-end has no lease of a term before `term`, and will never accept one. */
+  | { readonly kind: "lease-surrendered"; readonly frontend: FrontendId; readonly term: Term }
+  /** All replicas understand rosters, so this one may send them from now on (lease-roster.ts). */
+  | { readonly kind: "send-rosters" }
   | { readonly kind: "lease-acknowledged"; readonly holder: number; readonly through: LogIndex }
   | { readonly kind: "lease-ended"; readonly holder: number }
   /** The log up to `base` was removed from disk. `base` is never beyond the delivered entries. */
@@ -62,6 +71,8 @@ export type Input =
    * Whether the state machine is complete, so that entries can be applied. `InitialState` gives the value at startup.
    */
   | { readonly kind: "state-machine"; readonly ready: boolean }
+  /** This process is about to stop. If it leads, it transfers its leadership now. */
+  | { readonly kind: "stopping" }
   /** The state of the disk's free space has changed. It is initially `available`. */
   | { readonly kind: "disk-space"; readonly diskSpace: DiskSpace };
 

@@ -7,7 +7,9 @@ import { assert, present } from "../../lib/assert.ts";
 import { logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
 import { startHeartbeatRound } from "./append-sender.ts";
 import { advanceCommit } from "./commit.ts";
-import { endFormerLeaseWait, formerLeaseWaitMs, hasDrainedLeases } from "./leases.ts";
+import { isDiskHung } from "./disk-health.ts";
+import { rememberRoster, rosterForVote } from "./lease-roster.ts";
+import { hasDrainedLeases } from "./leases.ts";
 import { encodeMembership, isVoter } from "./membership.ts";
 import type { Ballot, VoteReply, VoteRequest } from "./message.ts";
 import { isHardStateDurable, sendAfterHardState } from "./persistence.ts";
@@ -28,8 +30,8 @@ import { refuseReads } from "./read-index.ts";
 import { clearDoubt } from "./replication.ts";
 
 /**
- * When the leader's process has certainly exited, followers skip the election timeout. The one with the highest id
- * campaigns immediately, and each lower id waits this many milliseconds longer.
+ * When the leader's connection closes, followers skip the election timeout. The one with the highest id campaigns
+ * immediately, and each lower id waits this many milliseconds longer.
  */
 const leaderGoneStaggerMs = 20;
 /**
@@ -37,6 +39,8 @@ const leaderGoneStaggerMs = 20;
  * notice a dead leader only slightly later.
  */
 const preVoteRetryMs = 50;
+/** How long a replica that has given way to a better candidate waits before it campaigns again. */
+const giveWayMs = 2 * preVoteRetryMs;
 const notReadyElectionDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
 /** The longest back-off after failed elections, in units of `electionTimeoutSpreadMs`: about 5 s. */
 const backoffFactorMax = 31;
@@ -80,6 +84,7 @@ function adoptTerm(raft: Raft, newer: Term): void {
   raft.term = newer;
   raft.votedFor = undefined;
   raft.leasesDrained = false;
+  raft.hasGivenWay = false;
   raft.hardStateChanged = true;
 }
 
@@ -105,11 +110,19 @@ export function recordLeaderContact(raft: Raft, leader: ReplicaId): void {
   if (raft.role !== "follower" || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
   raft.leaderContactAt = raft.now;
   raft.yieldsUntil = raft.now;
+  raft.hasGivenWay = false;
   resetElectionTimer(raft);
 }
 
+/** Starts a pre-vote after the election timeout. A replica that may not campaign only forgets its silent leader. */
+export function campaignIfDue(raft: Raft): void {
+  if (raft.now < raft.electionAt) return;
+  if (mayCampaign(raft) && isHardStateDurable(raft) && !isDiskHung(raft)) startPreVote(raft);
+  else if (raft.leader !== undefined) becomeFollower(raft, raft.term, undefined);
+}
+
 /** Ask whether an election could be won, without disturbing the group (PreVote). */
-export function startPreVote(raft: Raft): void {
+function startPreVote(raft: Raft): void {
   if (raft.now < raft.yieldsUntil) return;
   const changed = raft.role !== "pre-candidate" || raft.leader !== undefined;
   raft.role = "pre-candidate";
@@ -208,9 +221,12 @@ function becomeLeader(raft: Raft): void {
     termStartIndex,
     transfer: undefined,
     nextTransferAt: raft.now + raftTimes.transferCooldownMs,
+    busyUntil: raft.now,
     nextForcedTransferAt: raft.now,
     leases: new Map(),
-    formerLeasesExpireAt: raft.now + (raft.leasesDrained ? 0 : formerLeaseWaitMs(raft)),
+    formerHolders: new Map(raft.leasesDrained ? [] : raft.possibleHolders),
+    enrolled: new Map(),
+    roster: [],
   };
   // A new leader's first entry repeats the current membership, instead of being Raft's usual no-op. Every replica that
   // holds it then knows the members. Also, a replica cannot lose such an entry unnoticed when the end of its log is
@@ -265,9 +281,11 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
     requestIncarnation: message.incarnation,
     ballot,
     leasesDrained,
+    roster: rosterForVote(raft),
   } as const;
   if (message.pre || ballot === "refused") {
     send(raft, reply);
+    if (message.pre) reactToRival(raft, message);
     return;
   }
   if (ballot !== "abstained" && raft.votedFor === undefined) {
@@ -279,6 +297,28 @@ export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
   // Even an abstention is sent only after the new term is durable, because the candidate relies on it. It promises that
   // this replica will not complete a recovery, or acknowledge entries, in an older term.
   sendAfterHardState(raft, reply);
+}
+
+/**
+ * Decides when this replica campaigns, after a rival has asked for a pre-vote. No ballot depends on this.
+ *
+ * - If the rival's log is older, this replica campaigns now instead of waiting for its turn.
+ * - If two pre-votes cross, both could pass, and the votes would then be split. So the pre-candidate with the older
+ *   log, or else with the lower id, gives way. It does so only once, because its rival may be unable to win.
+ */
+function reactToRival(raft: Raft, { from, term: asked, lastIndex, lastTerm }: VoteRequest): void {
+  const { log, config, role } = raft;
+  if (asked !== raft.term + 1 || role === "candidate" || role === "leader") return;
+  if (!log.isUpToDate(lastIndex, lastTerm)) {
+    if (canServe(raft)) raft.electionAt = raft.now;
+    campaignIfDue(raft);
+    return;
+  }
+  const isRivalBetter = from > config.id || lastIndex !== log.lastIndex || lastTerm !== log.lastTerm;
+  if (role !== "pre-candidate" || !isRivalBetter || raft.hasGivenWay) return;
+  becomeFollower(raft, raft.term, undefined);
+  raft.hasGivenWay = true;
+  raft.electionAt = raft.now + giveWayMs;
 }
 
 function decideBallot(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
@@ -311,27 +351,30 @@ export function handleVoteReply(raft: Raft, message: VoteReply): void {
     raft.leasesDrained = true;
     // The former leader's vote reports that its leases have expired. Even if that vote arrives after the election was
     // won, the new leader can stop waiting for those leases.
-    if (raft.leaderState !== undefined) endFormerLeaseWait(raft, raft.leaderState);
+    raft.leaderState?.formerHolders.clear();
     advanceCommit(raft);
   }
   const asked = message.pre ? "pre-candidate" : "candidate";
   const expected = !refused && message.pre ? raft.term + 1 : raft.term;
   if (raft.role !== asked || message.term !== expected) return;
+  if (!message.pre) rememberRoster(raft, message.roster);
   raft.ballots.set(message.from, message.ballot);
   decideElection(raft);
 }
 
 /**
- * Handles the news that a peer's process has certainly exited. If the peer was the leader, this follower campaigns
- * without waiting for the election timeout. If this replica is the leader, it treats the peer as unreachable until the
- * peer answers again.
+ * Handles a hint that a peer's process has exited. If the peer was the leader, this follower campaigns without
+ * waiting for the election timeout. If this replica is the leader, it treats the peer as unreachable until the peer
+ * answers again.
+ *
+ * A false hint costs at most an election. It never ends a lease, permits a commit or confirms a read.
  */
 export function handlePeerGone(raft: Raft, peer: ReplicaId): void {
   const progress = raft.leaderState?.progress.get(peer);
   if (progress !== undefined) markUnreachable(progress);
   if (raft.leader !== peer || raft.role === "leader") return;
-  const without = raft.leader;
   becomeFollower(raft, raft.term, undefined);
-  const waitMs = leaderGoneStaggerMs * (countHigherIdVoters(raft, without) + raft.config.random());
-  raft.electionAt = raft.now + waitMs + extraElectionDelayMs(raft);
+  raft.electionAt =
+    raft.now + leaderGoneStaggerMs * countHigherIdVoters(raft, peer) + extraElectionDelayMs(raft);
+  campaignIfDue(raft);
 }

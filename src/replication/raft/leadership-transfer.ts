@@ -3,17 +3,20 @@
  *
  * The follower with the highest id is the preferred leader. The leader hands over to it once it has been caught up for
  * long enough without interruption, and if it answers about as fast as the others. This waiting time, and a cool-down
- * between transfers, keep an unstable replica from moving the leadership back and forth.
+ * between transfers, keep an unstable replica from moving the leadership back and forth. Every transfer pauses the
+ * clients, so this one also waits until the group is nearly at rest.
  *
- * A leader that cannot serve clients, or whose disk hangs, transfers to any replica that can serve them. Before each
- * transfer the leader lets its cache leases expire (leases.ts).
+ * A leader that cannot serve clients, is about to stop, or whose disk hangs, transfers at once to any replica that can
+ * serve them. Before each transfer the leader lets its cache leases expire (leases.ts).
  */
 import { present } from "../../lib/assert.ts";
 import type { ReplicaId } from "../../lib/units.ts";
 import { progressOf, replicateToAll } from "./append-sender.ts";
 import { isDiskHung } from "./disk-health.ts";
-import { allLeasesExpired, formerLeaseWaitMs } from "./leases.ts";
+import { longestLeaseMs } from "./lease-times.ts";
+import { allLeasesExpired } from "./leases.ts";
 import { voterCount } from "./membership.ts";
+import { isHardStateDurable } from "./persistence.ts";
 import { countsTowardMajority, isResponsive } from "./progress.ts";
 import { majority } from "./quorum.ts";
 import {
@@ -42,9 +45,35 @@ const targetElectionTimeoutMs = raftTimes.electionTimeoutMinMs;
  */
 const transferRetryDelayMs = 1_000;
 
+/**
+ * A leaky bucket measures the load. Each proposed entry adds `perEntryMs` to it, up to `fullMs`, and it drains in real
+ * time. The group is nearly at rest while the bucket holds at most `restMs`. So about four entries a second are still
+ * rest, and a busy group must be quiet for three seconds first.
+ */
+const loadBucket = { perEntryMs: 200, restMs: 600, fullMs: 3_600 } as const;
+
+/** Counts a proposed entry towards the load. */
+export function recordProposal(raft: Raft, leaderState: LeaderState): void {
+  addLoad(raft, leaderState, loadBucket.perEntryMs);
+}
+
+function addLoad({ now }: Raft, leaderState: LeaderState, ms: number): void {
+  leaderState.busyUntil = Math.min(Math.max(leaderState.busyUntil, now) + ms, now + loadBucket.fullMs);
+}
+
+/** Keeps this replica from leading, because its process is about to stop. A leader begins a transfer now. */
+export function prepareToStop(raft: Raft): void {
+  raft.isStopping = true;
+  if (raft.leaderState === undefined) return;
+  raft.leaderState.nextForcedTransferAt = raft.now;
+  updateTransfer(raft, raft.leaderState);
+}
+
 /** Begin, continue or abort a transfer. Called at every tick of a leader. */
 export function updateTransfer(raft: Raft, leaderState: LeaderState): void {
   updateCaughtUpTimes(raft, leaderState);
+  // An overloaded group proposes few but large entries, so the bucket does not drain while a commit is pending.
+  if (raft.commit < raft.log.lastIndex) addLoad(raft, leaderState, raftTimes.tickMs);
   if (leaderState.transfer !== undefined) {
     if (raft.now < leaderState.transfer.deadline) advanceTransfer(raft, leaderState);
     else abortTransfer(raft, leaderState);
@@ -82,7 +111,7 @@ function beginTransfer(raft: Raft, leaderState: LeaderState, target: ReplicaId):
   leaderState.transfer = {
     to: target,
     stage: "draining",
-    deadline: raft.now + formerLeaseWaitMs(raft) + targetElectionTimeoutMs,
+    deadline: raft.now + longestLeaseMs(raft.config.leaseMs) + targetElectionTimeoutMs,
   };
   raft.effects.push({ kind: "event", event: { kind: "transfer-started", to: target } });
   if (leaderState.leases.size > 0 && !isDiskHung(raft)) raft.effects.push({ kind: "leases-recalled" });
@@ -103,7 +132,8 @@ function updateCaughtUpTimes(raft: Raft, leaderState: LeaderState): void {
 }
 
 function findHigherIdTarget(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
-  if (raft.now < leaderState.nextTransferAt) return undefined;
+  if (raft.now < leaderState.nextTransferAt || leaderState.busyUntil - raft.now > loadBucket.restMs)
+    return undefined;
   let target: ReplicaId | undefined;
   for (const peer of peerIds(raft)) {
     const { voter, caughtUpSince: since } = progressOf(raft, peer);
@@ -126,8 +156,8 @@ function isFollowerSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId):
 }
 
 /**
- * Chooses the successor of a leader that cannot serve clients, because its state machine is incomplete or its disk is
- * full. Any caught-up voter will do, even one that has only just caught up. If most replicas' disks are full, a
+ * Chooses the successor of a leader that cannot serve clients, because its state machine is incomplete, its disk is
+ * full, or it is about to stop. Any caught-up voter will do, even one that has only just caught up. If most replicas' disks are full, a
  * successor could not commit anything either. The leader then stays, so that it can at least answer reads.
  */
 function targetForUnfitLeader(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
@@ -192,6 +222,15 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
   if (progressOf(raft, transfer.to).match < raft.log.lastIndex) return;
   transfer.stage = "timeout-now-sent";
   send(raft, { ...envelope(raft, transfer.to), kind: "timeout-now" });
+}
+
+/**
+ * Whether a replica that has begun a transfer is still needed for it. It is needed until it knows its successor and has
+ * sent its vote, which may complete the majority, and which reports that its leases have ended.
+ */
+export function isHandingOver(raft: Raft): boolean {
+  if (raft.leaderState !== undefined) return raft.leaderState.transfer !== undefined;
+  return raft.leader === undefined || !isHardStateDurable(raft);
 }
 
 /** Gives up a transfer whose target did not take over in time. This replica continues to lead. */

@@ -8,7 +8,10 @@ export const leaseTimes = {
   renewEveryMs: 50,
   /**
    * A safety factor for clocks that run at different *rates*. The leader multiplies a lease's duration by this factor
-   * to decide when the lease has expired. A new leader likewise waits `leaseMs` times this factor.
+   * to decide when the lease has expired.
    */
   driftMargin: 1.1,
 } as const;
+
+/** How long a replica must wait until a lease of `leaseMs` has certainly expired, even if its holder's clock is slow. */
+export const longestLeaseMs = (leaseMs: number): number => leaseMs * leaseTimes.driftMargin;

@@ -8,21 +8,23 @@
  * 1. A lease ends `leaseMs` after the leader *sent* a round that a majority confirmed in its term. Whoever wins a
  *    later election needs the vote of a member of that majority, and that member votes after it confirmed. So the
  *    lease ends at most `leaseMs` after any later leader has won.
- * 2. A new leader commits nothing for that long after it has won, plus a margin for clocks that run at different
- *    rates.
+ * 2. A new leader commits nothing until every front-end that may hold such a lease has surrendered it, or until that
+ *    time has passed, plus a margin for clocks that run at different rates. lease-roster.ts finds these front-ends.
  * 3. A new leader need not wait if the leader of the term just before voted for it and reported that its leases had
  *    expired. A leader that has voted in a later term grants no more leases, however late its vote arrives. So a
  *    leader drains its leases before it transfers leadership. No other message could carry this report: a TimeoutNow,
  *    for example, can arrive long after the leader has given up the transfer.
  */
 import { assert } from "../../lib/assert.ts";
-import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import { type FrontendId, type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import { enroll } from "./lease-roster.ts";
 import { leaseTimes } from "./lease-times.ts";
 import type { LeaderState, Raft } from "./raft.ts";
 
-/** How long a new leader waits before it commits anything, so that the leases of former leaders expire. */
-export function formerLeaseWaitMs(raft: Raft): number {
-  return raft.config.leaseMs * leaseTimes.driftMargin;
+/** Whether a lease that a former leader granted may still be valid. */
+function awaitsFormerLeases({ now }: Raft, { formerHolders }: LeaderState): boolean {
+  for (const until of formerHolders.values()) if (until > now) return true;
+  return false;
 }
 
 /**
@@ -30,7 +32,7 @@ export function formerLeaseWaitMs(raft: Raft): number {
  * an entry before it is committed.
  */
 export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex {
-  if (raft.now < leaderState.formerLeasesExpireAt) return raft.commit;
+  if (awaitsFormerLeases(raft, leaderState)) return raft.commit;
   let limit: number = raft.log.lastIndex;
   for (const { expiresAt, acknowledged } of leaderState.leases.values()) {
     if (expiresAt <= raft.now || acknowledged >= limit) continue;
@@ -43,7 +45,7 @@ export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex
 
 /** Whether all leases that this leader or any leader before it granted have expired. */
 export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean {
-  if (raft.now < leaderState.formerLeasesExpireAt) return false;
+  if (awaitsFormerLeases(raft, leaderState)) return false;
   for (const lease of leaderState.leases.values()) if (lease.expiresAt > raft.now) return false;
   return true;
 }
@@ -68,11 +70,12 @@ const newLeaseMsMin = 2 * leaseTimes.renewEveryMs;
  * Grants a new lease (`fresh`), or renews one. A new lease needs a `holder` number that was never used before. Its
  * holder need not acknowledge the entries that are already in the log.
  */
-export function grantLease(raft: Raft, holder: number, fresh: boolean): void {
+export function grantLease(raft: Raft, holder: number, fresh: boolean, frontend: FrontendId): void {
   const { leaderState } = raft;
   const held = leaderState?.leases.get(holder);
   assert(!fresh || held === undefined, () => `holder number ${holder} was used before`);
-  const remainingMs = leaderState === undefined ? 0 : grantableLeaseMs(raft, leaderState);
+  const isOnRoster = leaderState !== undefined && enroll(raft, leaderState, frontend);
+  const remainingMs = isOnRoster ? grantableLeaseMs(raft, leaderState) : 0;
   const live = fresh || (held !== undefined && held.expiresAt > raft.now);
   if (leaderState === undefined || !live || remainingMs <= (fresh ? newLeaseMsMin : 0)) {
     raft.effects.push({ kind: "lease-refused", holder });
@@ -113,12 +116,4 @@ export function acknowledgeLease(raft: Raft, holder: number, through: LogIndex):
 /** Removes a lease that its holder has given up. */
 export function releaseLease(raft: Raft, holder: number): void {
   raft.leaderState?.leases.delete(holder);
-}
-
-/**
- * Ends a new leader's wait for the former leader's leases. Called when the former leader reports that they have
- * expired, possibly in a vote that arrives after the election was won.
- */
-export function endFormerLeaseWait({ now }: Raft, leaderState: LeaderState): void {
-  leaderState.formerLeasesExpireAt = Math.min(leaderState.formerLeasesExpireAt, now);
 }

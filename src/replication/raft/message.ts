@@ -5,7 +5,14 @@
  * replica that crashed may have lost what it had acknowledged, so its peers ignore messages of an older incarnation
  * once they know a newer one.
  */
-import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
+import { type FrontendId, frontendId, type LogIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+
+/** The front-ends that may hold a cache lease (lease-roster.ts). */
+export type Roster = readonly FrontendId[];
+
+/** In a roster, this id means that any front-end may hold a lease. */
+export const unknownFrontend = frontendId(0);
+export const unknownRoster: Roster = [unknownFrontend];
 
 export interface Entry {
   readonly index: LogIndex;
@@ -63,6 +70,8 @@ export interface VoteReply extends Envelope {
    * wait for them (leases.ts).
    */
   readonly leasesDrained: boolean;
+  /** The front-ends that may still hold a lease, as far as the voter knows. */
+  readonly roster: Roster;
 }
 
 /** AppendEntries (§5.3). Without entries it is a heartbeat, which also detects missing entries. */
@@ -84,14 +93,16 @@ export interface Append extends Envelope {
    * it may have acknowledged before the restart. Otherwise 0.
    */
   readonly caughtUpIncarnation: number;
+  /** The front-ends that may get a lease that is based on this round. */
+  readonly roster: Roster;
 }
 
 /**
  * Whether a replica could lead.
  *
  * - `ready`: it could.
- * - `not-ready`: it votes and is counted, but should not lead, because its state machine is incomplete or its disk
- *   hangs or hung recently.
+ * - `not-ready`: it votes and is counted, but should not lead, because its state machine is incomplete, its disk
+ *   hangs or hung recently, or it is about to stop.
  * - `recovering`: it is not counted in any majority (recovery.ts).
  */
 export type Readiness = "ready" | "not-ready" | "recovering";

@@ -7,7 +7,7 @@ import { logIndex, replicaId, term } from "../../lib/units.ts";
 import type { Effect, Input } from "./effect.ts";
 import { LogView, type TermRun, zeroBase } from "./log-view.ts";
 import { bootstrapMembership } from "./membership.ts";
-import type { Entry, Message } from "./message.ts";
+import { type Entry, type Message, unknownRoster } from "./message.ts";
 import { createRaft, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 
@@ -42,7 +42,13 @@ export function entry(index: number, ofTerm: number): Entry {
 
 const defaultFieldsByKind = {
   "vote-request": { pre: false, lastIndex: logIndex(0), lastTerm: term(0), transfer: false },
-  "vote-reply": { pre: false, requestIncarnation: 1, ballot: "granted", leasesDrained: false },
+  "vote-reply": {
+    pre: false,
+    requestIncarnation: 1,
+    ballot: "granted",
+    leasesDrained: false,
+    roster: unknownRoster,
+  },
   append: {
     prevIndex: logIndex(0),
     prevTerm: term(0),
@@ -51,6 +57,7 @@ const defaultFieldsByKind = {
     base: logIndex(0),
     round: 1,
     caughtUpIncarnation: 0,
+    roster: unknownRoster,
   },
   received: { round: 0, readiness: "ready", diskSpace: "available", knowsMembers: true },
   accepted: { round: 0, readiness: "ready", diskSpace: "available", knowsMembers: true, match: logIndex(0) },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { logIndex } from "../../lib/units.ts";
+import { frontendId, logIndex } from "../../lib/units.ts";
 import { acknowledge, entry, Replica } from "./one-replica.test-support.ts";
 
 function advanceTime(replica: Replica, ms: number): void {
@@ -44,13 +44,13 @@ test("a leader that stopped sending heartbeats while idle still steps down if no
 
 test("an idle leader's heartbeats are never suspended while a front-end has permission to answer from its cache", () => {
   const replica = idleLeader();
-  replica.input({ kind: "lease", holder: 1, fresh: true });
+  replica.input({ kind: "lease", holder: 1, fresh: true, frontend: frontendId(1) });
   replica.input({ kind: "quiesce" });
   assert.equal(replica.takeSentMessages("quiesce").length, 0);
   replica.input({ kind: "lease-ended", holder: 1 });
   assert.equal(replica.takeSentMessages("quiesce").length, 2);
   advanceTime(replica, 500);
-  replica.input({ kind: "lease", holder: 2, fresh: true });
+  replica.input({ kind: "lease", holder: 2, fresh: true, frontend: frontendId(1) });
   assert.deepEqual(replica.takeEffects(), [{ kind: "lease-refused", holder: 2 }]);
 });
 

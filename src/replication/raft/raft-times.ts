@@ -34,4 +34,6 @@ export const raftTimes = {
   commonStartMs: 2_000,
   transferStableMs: 3_000,
   transferCooldownMs: 10_000,
+  /** How long a leader that is told to stop waits at most for its successor. */
+  handOverMs: 1_000,
 } as const;

@@ -7,11 +7,19 @@
  */
 import { assert } from "../../lib/assert.ts";
 import type { Random } from "../../lib/random.ts";
-import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import { type FrontendId, type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
 import type { Effect, HardState } from "./effect.ts";
+import { longestLeaseMs } from "./lease-times.ts";
 import type { LogView } from "./log-view.ts";
 import { isVoter, type Membership } from "./membership.ts";
-import type { Ballot, DiskSpace, Envelope, Message } from "./message.ts";
+import {
+  type Ballot,
+  type DiskSpace,
+  type Envelope,
+  type Message,
+  type Roster,
+  unknownFrontend,
+} from "./message.ts";
 import { countsTowardMajority, type Progress } from "./progress.ts";
 import { highestReachedByMajority, majority } from "./quorum.ts";
 import { raftTimes } from "./raft-times.ts";
@@ -101,6 +109,8 @@ export interface LeaderState {
   readonly termStartIndex: LogIndex;
   transfer: Transfer | undefined;
   nextTransferAt: number;
+  /** Measures the load: each proposed entry moves this time further into the future (leadership-transfer.ts). */
+  busyUntil: number;
   /**
    * The earliest time at which a leader that is unfit to lead, for example because its disk is full, may try again to
    * transfer leadership.
@@ -108,8 +118,15 @@ export interface LeaderState {
   nextForcedTransferAt: number;
   /** The live leases, keyed by holder number. */
   readonly leases: Map<number, Lease>;
-  /** When all leases that former leaders granted will have expired (leases.ts). */
-  formerLeasesExpireAt: number;
+  /**
+   * The front-ends that may hold a lease of a former leader and have not surrendered it, each with the time by which
+   * that lease expires.
+   */
+  readonly formerHolders: Map<FrontendId, number>;
+  /** The front-ends that have asked for a lease. Every round from `sinceRound` on names one, until the time `until`. */
+  readonly enrolled: Map<FrontendId, { readonly sinceRound: number; readonly until: number }>;
+  /** The roster of the current heartbeat round (lease-roster.ts). */
+  roster: Roster;
 }
 
 /** The state of a replica that is recovering from a lost log (recovery.ts). */
@@ -185,6 +202,12 @@ export interface Raft {
   electionAttempts: number;
   /** The leader of the previous term has reported, in this election, that all leases have expired. */
   leasesDrained: boolean;
+  /** Whether this replica has given up a pre-vote for a better candidate since it last had a leader or a new term. */
+  hasGivenWay: boolean;
+  /** The front-ends of recent rosters, each with the time until which it may hold a lease (lease-roster.ts). */
+  readonly possibleHolders: Map<FrontendId, number>;
+  /** Whether all replicas understand rosters. Until then, this replica's messages name only `unknownFrontend`. */
+  sendsRosters: boolean;
   leaderState: LeaderState | undefined;
   /**
    * True if a partly written (torn) end of the log was cut off, so entries that this replica had acknowledged may be
@@ -199,6 +222,8 @@ export interface Raft {
    */
   stateMachineReady: boolean;
   diskSpace: DiskSpace;
+  /** Whether this replica's process is about to stop, so that it should not lead. */
+  isStopping: boolean;
   /** The newest known incarnation of each peer. */
   readonly incarnations: Map<ReplicaId, number>;
 
@@ -271,11 +296,15 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
     ballots: new Map(),
     electionAttempts: 0,
     leasesDrained: false,
+    hasGivenWay: false,
+    possibleHolders: new Map([[unknownFrontend, now + longestLeaseMs(config.leaseMs)]]),
+    sendsRosters: false,
     leaderState: undefined,
     doubtful: restored.doubtful,
     recovery: restored.recovering ? { barrier: undefined, nextRequestAt: now, caughtUp: false } : undefined,
     stateMachineReady: restored.stateMachineReady,
     diskSpace: "available",
+    isStopping: false,
     incarnations: new Map(),
     hardStateChanged: false,
     firstUnwritten: logIndex(restored.log.lastIndex + 1),
@@ -330,9 +359,12 @@ export function mayAppend({ leaderState }: Raft): boolean {
 export const majoritySilentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
   Math.max(confirmedAt, quiescedUntil);
 
-/** Whether this replica could serve clients as leader: its state machine is complete, and its disk has free space. */
-export function canServe({ stateMachineReady, diskSpace }: Raft): boolean {
-  return stateMachineReady && diskSpace === "available";
+/**
+ * Whether this replica could serve clients as leader: its state machine is complete, its disk has free space, and it is
+ * not about to stop.
+ */
+export function canServe({ stateMachineReady, diskSpace, isStopping }: Raft): boolean {
+  return stateMachineReady && diskSpace === "available" && !isStopping;
 }
 
 /**

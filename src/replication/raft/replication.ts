@@ -4,6 +4,7 @@ import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
 import { progressOf, replicateTo, resetProgress, waitForSnapshot } from "./append-sender.ts";
 import { advanceCommit, commitTo } from "./commit.ts";
 import { isDiskSuspect } from "./disk-health.ts";
+import { rememberRoster } from "./lease-roster.ts";
 import { reappendMembership } from "./membership-changes.ts";
 import type { Accepted, Append, Readiness, Received, Rejected } from "./message.ts";
 import { isHardStateDurable, sendAfterEntries, sendAfterHardState, truncateLog } from "./persistence.ts";
@@ -14,7 +15,7 @@ import { grantRecoveryBarriers } from "./recovery.ts";
 
 function readinessOf(raft: Raft): Readiness {
   if (raft.recovery !== undefined) return "recovering";
-  return raft.stateMachineReady && !isDiskSuspect(raft) ? "ready" : "not-ready";
+  return raft.stateMachineReady && !isDiskSuspect(raft) && !raft.isStopping ? "ready" : "not-ready";
 }
 
 function commonReplyFields(raft: Raft, leader: ReplicaId, round: number) {
@@ -43,6 +44,8 @@ export function rejectStaleLeader(raft: Raft, { from, prevIndex, prevTerm }: App
 /** Handle an append from the leader of the current term. */
 export function handleAppend(raft: Raft, message: Append): void {
   const { log } = raft;
+  // Remember the roster first, because even a rejection confirms the round.
+  rememberRoster(raft, message.roster);
   const reply = commonReplyFields(raft, message.from, message.round);
   if (!log.matches(message.prevIndex, message.prevTerm)) {
     assert(message.prevIndex > raft.commit, "a leader has everything that is committed");

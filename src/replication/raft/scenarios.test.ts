@@ -114,6 +114,11 @@ class ScenarioInterpreter {
         return this.group.acknowledgeLease(first, second, numbers[2] ?? 0);
       case "end-lease":
         return this.group.endLease(first, second);
+      case "surrender":
+        return this.group.surrender(first, second, numericOption(words, "term", 0));
+      case "send-rosters":
+      case "stopping":
+        return this.group.signal(command, numbers);
       case "compact":
         return this.group.compact(first, second);
       case "restore":

@@ -10,6 +10,7 @@ import { checkForHungDisk, isDiskHung } from "./disk-health.ts";
 import type { Effect, Input } from "./effect.ts";
 import {
   becomeFollower,
+  campaignIfDue,
   extendElectionTimeout,
   handlePeerGone,
   handleVoteReply,
@@ -17,9 +18,15 @@ import {
   recordLeaderContact,
   recountVotesIfCandidate,
   startElection,
-  startPreVote,
 } from "./election.ts";
-import { advanceTransfer, postponeTransfer, updateTransfer } from "./leadership-transfer.ts";
+import {
+  advanceTransfer,
+  postponeTransfer,
+  prepareToStop,
+  recordProposal,
+  updateTransfer,
+} from "./leadership-transfer.ts";
+import { recordSurrender } from "./lease-roster.ts";
 import { acknowledgeLease, grantLease, releaseLease } from "./leases.ts";
 import { voterCount } from "./membership.ts";
 import { changeMembership, promoteLearner } from "./membership-changes.ts";
@@ -99,7 +106,13 @@ function dispatchInput(raft: Raft, input: Input): void {
     case "peer-gone":
       return handlePeerGone(raft, input.peer);
     case "lease":
-      return grantLease(raft, input.holder, input.fresh);
+      return grantLease(raft, input.holder, input.fresh, input.frontend);
+    case "lease-surrendered":
+      recordSurrender(raft, input.frontend, input.term);
+      return advanceCommit(raft);
+    case "send-rosters":
+      raft.sendsRosters = true;
+      return;
     case "lease-acknowledged":
       acknowledgeLease(raft, input.holder, input.through);
       return advanceCommit(raft);
@@ -123,6 +136,8 @@ function dispatchInput(raft: Raft, input: Input): void {
     case "state-machine":
       raft.stateMachineReady = input.ready;
       return;
+    case "stopping":
+      return prepareToStop(raft);
     case "disk-space":
       raft.diskSpace = input.diskSpace;
       return;
@@ -140,16 +155,7 @@ function tick(raft: Raft): void {
   checkForHungDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
   if (raft.leaderState !== undefined) tickLeader(raft, raft.leaderState, ranMs < passedMs);
   else if (raft.recovery !== undefined) requestRecoveryBarrier(raft, raft.recovery);
-  else if (!mayCampaign(raft) || !isHardStateDurable(raft) || isDiskHung(raft)) forgetSilentLeader(raft);
-  else if (raft.now >= raft.electionAt) startPreVote(raft);
-}
-
-/**
- * Forgets a silent leader after the election timeout. Used instead of starting an election when this replica may not
- * campaign.
- */
-function forgetSilentLeader(raft: Raft): void {
-  if (raft.now >= raft.electionAt && raft.leader !== undefined) becomeFollower(raft, raft.term, undefined);
+  else campaignIfDue(raft);
 }
 
 function reportMembershipChange(raft: Raft): void {
@@ -199,6 +205,7 @@ function propose(raft: Raft, payload: Uint8Array): void {
   raft.log.append({ index: logIndex(raft.log.lastIndex + 1), term: raft.term, kind: "command", payload });
   const leaderState = present(raft.leaderState, "a leader's state");
   leaderState.mayQuiesce = false;
+  recordProposal(raft, leaderState);
   if (leaderState.nextHeartbeatAt === leaderState.quiescedUntil) {
     // The leader had suspended its heartbeats while it was idle. Resume them, and send the new entry with the first
     // heartbeat.

@@ -82,6 +82,8 @@ export interface LeaseHolder {
   leaderChanged(leader: KnownLeader | undefined): void;
   granted(nowMs: number, link: number, grant: LeaseGrant): void;
   recalled(nowMs: number, link: number, session: number): void;
+  /** Gives up any lease of a term before `term`, and refuses such leases from now on. */
+  surrender(term: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
   /**
    * Called before writes to these items are sent on this link. Tries to claim the items, that is, to acknowledge their
@@ -394,6 +396,12 @@ export class Replicas implements ReplicaClient {
       case serviceFrames.leaseRecall.kind:
         leaseHolder.recalled(nowMs, replica.link, serviceFrames.leaseRecall.read(body).session);
         return;
+      case serviceFrames.surrenderRequest.kind: {
+        const request = serviceFrames.surrenderRequest.read(body);
+        leaseHolder.surrender(request.term);
+        this.#replicaLinks.send(replica.link, serviceFrames.surrender, request);
+        return;
+      }
       case serviceFrames.invalidation.kind:
         leaseHolder.invalidated(nowMs, replica.link, serviceFrames.invalidation.read(body));
         return;

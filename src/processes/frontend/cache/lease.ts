@@ -61,6 +61,8 @@ export class Lease {
   /** The recent lease requests sent to the current leader, keyed by request number. */
   readonly #sentRequests = new Map<number, SentRequest>();
   #stopped = false;
+  /** The newest term to whose leader this front-end has surrendered. That leader ignores leases of earlier terms. */
+  #minTerm = 0;
 
   /** Whether the lease is valid at this time, so that cached replies may be used. */
   holds(nowMs: number): boolean {
@@ -127,6 +129,7 @@ export class Lease {
     const leader = this.#leader;
     if (sent === undefined || leader?.link !== link || this.#stopped) return lapsed;
     if (grant.request <= this.#lastGrantedRequest || grant.term < leader.term) return lapsed;
+    if (grant.term < this.#minTerm) return lapsed;
     const held = this.#heldLease;
     if (held !== undefined && grant.term < held.term) return lapsed;
     this.#lastGrantedRequest = grant.request;
@@ -157,6 +160,12 @@ export class Lease {
     const changes = this.#heldLease?.session === session ? this.#endSession(false) : noChanges;
     this.#nextRequestMs = nowMs + leaseTimes.leaseMs;
     return changes;
+  }
+
+  /** Ends a session of a term before `term`, and refuses all grants of such terms for the rest of this process's life. */
+  surrender(term: number): readonly LeaseChange[] {
+    this.#minTerm = Math.max(this.#minTerm, term);
+    return this.#heldLease !== undefined && this.#heldLease.term < term ? this.#endSession(true) : noChanges;
   }
 
   /** Ends the current session, and never requests a lease again. */

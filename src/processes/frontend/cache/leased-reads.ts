@@ -324,6 +324,10 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#owner.sendEnd(link, session);
   }
 
+  surrender(term: number): void {
+    this.#applyLeaseChanges(this.#lease.surrender(term));
+  }
+
   /**
    * Applies and acknowledges a cache invalidation from the leader. An invalidation for an earlier lease session is
    * ignored, because no leader waits for its acknowledgement.

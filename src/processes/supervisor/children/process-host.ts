@@ -325,6 +325,7 @@ export class SupervisedProcessHost implements ProcessHost {
     if (this.#runningRole === undefined) return this.#channel.exit(0);
     if (again) return;
     try {
+      await this.#runningRole.handOver?.();
       await this.#runningRole.stop();
     } catch (error) {
       this.fatal(error);

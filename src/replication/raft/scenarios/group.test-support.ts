@@ -3,7 +3,7 @@
  * writes wait until they are persisted, and time stands still until it is advanced.
  */
 import { assert, present } from "../../../lib/assert.ts";
-import { logIndex, type ReplicaId, replicaId, term } from "../../../lib/units.ts";
+import { frontendId, logIndex, type ReplicaId, replicaId, term } from "../../../lib/units.ts";
 import { describeEffect, describeInput, describeMembers, describeMessage } from "../describe.test-support.ts";
 import type { Effect, HardState, Input } from "../effect.ts";
 import { type LogBase, LogView, type TermRun, zeroBase } from "../log-view.ts";
@@ -119,9 +119,22 @@ export class ScenarioGroup {
     this.#step(this.#node(id), { kind: "peer-gone", peer: replicaId(peer) });
   }
 
-  /** A client requests a new lease (`fresh`) from this node, or renews one. */
+  /** A client requests a new lease (`fresh`) from this node, or renews one. Its front-end's id is `holder` too. */
   requestLease(id: number, holder: number, fresh: boolean): void {
-    this.#step(this.#node(id), { kind: "lease", holder, fresh });
+    this.#step(this.#node(id), { kind: "lease", holder, fresh, frontend: frontendId(holder) });
+  }
+
+  surrender(id: number, frontend: number, ofTerm: number): void {
+    this.#step(this.#node(id), {
+      kind: "lease-surrendered",
+      frontend: frontendId(frontend),
+      term: term(ofTerm),
+    });
+  }
+
+  /** Gives this input to the replicas `ids`, or to all that run. */
+  signal(kind: "send-rosters" | "stopping", ids: readonly number[]): void {
+    for (const node of this.#runningNodes(ids)) this.#step(node, { kind });
   }
 
   acknowledgeLease(id: number, holder: number, through: number): void {
