@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { emptyMarket } from "../../app/schema.ts";
 import { frontendId, itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
 import { combinePendingEffects } from "../../market/core/write-set.ts";
+import { surrendersSince } from "../../market/versions.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
 import { claimLimits } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
@@ -21,6 +22,12 @@ class FakeLeases {
   readonly calls: string[] = [];
   granting = true;
   recall: () => void = () => {};
+  awaited: readonly number[] = [];
+  readonly surrenders = {
+    enable: () => {},
+    isAwaited: (frontend: number) => this.awaited.includes(frontend),
+    record: (frontend: number, inTerm: number) => void this.calls.push(`${frontend} surrenders to ${inTerm}`),
+  };
 
   grant(holder: number, fresh: boolean): number | undefined {
     if (!this.granting || (!fresh && !this.live.has(holder))) return undefined;
@@ -328,4 +335,20 @@ test("a leader that can grant cache leases again answers the waiting lease reque
     connection.sent(serviceFrames.leaseGrant).map(({ request }) => request),
   );
   assert.deepEqual(granted, [[], [1], [], [2]]);
+});
+
+test("a new leader asks only those front-ends to surrender that it waits for, and that know the frame", () => {
+  const { leases, table, frontend } = createTable();
+  const [awaited, older, other] = [frontend("a", 1), frontend("b", 2), frontend("c", 3)];
+  awaited.link.knownRules = surrendersSince;
+  older.link.knownRules = surrendersSince - 1;
+  other.link.knownRules = surrendersSince;
+  leases.awaited = [1, 2];
+  const asked = [awaited, older, other].map(({ link, connection }) => {
+    table.requestSurrender(link, term(3));
+    return connection.sent(serviceFrames.surrenderRequest);
+  });
+  assert.deepEqual(asked, [[{ term: 3 }], [], []]);
+  table.surrendered(awaited.link, term(3));
+  assert.deepEqual(leases.calls, ["1 surrenders to 3"]);
 });

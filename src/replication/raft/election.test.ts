@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { logIndex, term } from "../../lib/units.ts";
+import { logIndex, replicaId, term } from "../../lib/units.ts";
 import { bootstrapMembership, encodeMembership } from "./membership.ts";
 import { acknowledge, Replica } from "./one-replica.test-support.ts";
 import { raftTimes } from "./raft-times.ts";
@@ -111,6 +111,25 @@ test("a replica that lost its log votes again only after it has recorded on disk
   replica.receive("vote-request", 2, 3, asked);
   const ballots = replica.takeSentMessages("vote-reply").map(({ ballot }) => ballot);
   assert.deepEqual(ballots, ["abstained", "granted"]);
+});
+
+test("a pre-candidate gives way to a better rival only once, because that rival may be unable to win", () => {
+  const replica = new Replica();
+  const rolesAfterRival = [1, 2].map(() => {
+    replica.tick(1_000);
+    replica.receive("vote-request", 2, 1, { pre: true });
+    return replica.raft.role;
+  });
+  assert.deepEqual(rolesAfterRival, ["follower", "pre-candidate"]);
+});
+
+test("a replica that is recovering its log does not campaign when its leader's connection closes", () => {
+  const replica = new Replica({ recovering: true, log: [1] });
+  replica.receive("append", 3, 1);
+  replica.input({ kind: "peer-gone", peer: replicaId(3) });
+  replica.tick(100);
+  replica.receive("vote-request", 2, 2, { pre: true });
+  assert.deepEqual(replica.takeSentMessages("vote-request"), []);
 });
 
 test("when all replicas start together, a replica delays its campaign so that the one with the highest id can go first", () => {
