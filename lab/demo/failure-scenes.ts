@@ -45,7 +45,7 @@ export const deadFollowerScene: Scene = {
 export const deadLeaderScene: Scene = {
   title: "A dead leader",
   introduction:
-    "The leader is paused, is sent an order, and is killed before it can answer. Its successor first\nwaits until the leases of the caches have run out.",
+    "The leader is paused, is sent an order, and is killed before it can answer. Its successor first\nasks the front-end to give up the lease of its cache.",
   async play(context) {
     const { market, client, traced, items } = context;
     const killed = await market.killOrPauseLeader("pause");

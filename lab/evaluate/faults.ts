@@ -29,8 +29,8 @@ const sampleIntervalMs = 250;
 const phaseSeconds = { full: [3, 6, 4], quick: [0.3, 0.5, 0.3] } as const;
 
 /**
- * The kinds of process to kill, one after another. The leader is killed last, because some time after its restart it
- * takes the leadership back, which would disturb later measurements.
+ * The kinds of process to kill, one after another. The leader is killed last, because after its restart it takes the
+ * leadership back in a quiet moment, which would disturb later measurements.
  */
 const faultKinds = ["none", "replica", "catalog", "leader"] as const;
 const faultNames = {

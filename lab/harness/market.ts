@@ -337,7 +337,7 @@ export class Market {
 
   /**
    * Whether the leader is the preferred replica, the one with the highest id. Any other leader transfers leadership to
-   * it after a while.
+   * it after a while, once the market is nearly at rest.
    */
   async hasPreferredLeader(): Promise<boolean> {
     const { leader, processes } = await this.status();

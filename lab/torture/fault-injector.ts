@@ -46,8 +46,7 @@ export interface SkippedFault {
 
 const recoveryTimeoutMs = 10_000;
 const restartTimeoutMs = 30_000;
-const leadershipTransferTimeoutMs = 20_000;
-const newLeaderTimeoutMs = 10_000;
+const leadershipTransferTimeoutMs = 5_000;
 const maxDowntimeMs = 1_500;
 const maxTransferPauseMs = 1_500;
 const maxShortPauseMs = 350;
@@ -309,30 +308,32 @@ export class FaultInjector {
   }
 
   /**
-   * Provokes a transfer of leadership, and may disturb it. The preferred replica (highest id) is paused until it loses
-   * leadership. When leadership is transferred back to it, one of the two replicas involved may be killed or paused.
+   * Provokes a transfer of leadership by telling the leader to stop. When the transfer begins, one of the two replicas
+   * involved may be killed or paused.
    */
   async #disturbLeadershipTransfer({ cluster, random }: FaultContext): Promise<string> {
-    const heir = present(cluster.processes.filter(({ role }) => role === "order").at(-1), "a replica");
+    const giver = cluster.processes.find(({ name }) => name === cluster.leader);
+    if (giver === undefined) throw new NoFaultTarget("no replica leads");
     const timeline = await this.#market.watch();
     const transferred = timeline.find(
-      ({ event }) => event.kind === "leadership-transferred" && event.to === heir.id,
+      ({ process, event }) => event.kind === "leadership-transferred" && process === giver.name,
       leadershipTransferTimeoutMs,
     );
-    if (cluster.leader === heir.name) {
-      this.#strike("SIGSTOP", [heir]);
-      const isDeposed = async (): Promise<boolean> => {
-        const { leader } = await this.#market.status();
-        return leader !== null && leader !== heir.name;
-      };
-      await poll(isDeposed, newLeaderTimeoutMs).finally(() => this.#market.signal("SIGCONT", [heir]));
-    }
-    const giver = (await transferred)?.process;
-    if (giver === undefined) return `${heir.name} did not get leadership back in time`;
-    const one = await this.#market.process(random() < 0.5 ? heir.name : giver);
+    this.#strike("SIGTERM", [giver]);
+    const event = (await transferred)?.event;
+    if (event?.kind !== "leadership-transferred") return `${giver.name} stopped without a successor`;
+    const heir = present(
+      cluster.processes.find(({ role, id }) => role === "order" && id === event.to),
+      "the successor",
+    );
+    const one = random() < 0.5 ? heir : giver;
     const how = (["killed", "paused", "not struck"] as const)[integerBetween(random, 0, 2)];
-    if (how === "killed") this.#kill([one]);
-    if (how === "paused") await this.#pause([one], random() * maxTransferPauseMs);
-    return `from ${giver} to ${heir.name}, and ${one.name} ${how} then`;
+    const transfer = `from ${giver.name} to ${heir.name}`;
+    if (how === "not struck") return transfer;
+    // The old leader may have exited already.
+    if (this.#market.signal(how === "killed" ? "SIGKILL" : "SIGSTOP", [one]) === 0) return transfer;
+    if (how === "paused")
+      await undoAfter(random() * maxTransferPauseMs, () => this.#market.signal("SIGCONT", [one]));
+    return `${transfer}, and ${one.name} ${how} then`;
   }
 }

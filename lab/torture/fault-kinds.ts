@@ -149,7 +149,7 @@ export const faultKinds = {
   "rolling-restart": defineFault("restart", "all processes restarted gracefully, one after another", ["all"]),
   "hand-over": defineFault(
     "hand-over",
-    "leadership transferred to the highest id, and one of the two replicas killed or paused",
+    "leader told to stop, and it or its successor killed or paused during the transfer",
     ["leader and follower"],
   ),
 } as const satisfies Record<(typeof faultNames)[number], FaultDefinition>;

@@ -1,5 +1,4 @@
-/** A minute of orders, in which the leader is killed, restarts, and takes over again. */
-import { eventually } from "../../lab/harness/wait.ts";
+/** A minute of orders, in which the leader is killed, is replaced, and restarts. */
 import { openBusyConsole, waitForMoreOrders } from "./console.ts";
 import { clickButton, clickLink, type Scene, sceneWaitTimeoutMs, screenshotDownTo } from "./scene.ts";
 
@@ -8,7 +7,7 @@ export const consoleTimeline: Scene = async (browser, cleanup) => {
   await clickLink(page, "Timeline");
   for (const topic of ["election", "replication", "leases", "links"]) await clickButton(page, topic);
   await market.waitForLeaderOtherThan(await market.killOrPauseLeader("kill"));
-  await eventually("the return of the leader", () => market.hasPreferredLeader(), sceneWaitTimeoutMs);
+  await market.untilHealthy(sceneWaitTimeoutMs);
   await waitForMoreOrders(market, 250);
   await page.getByText("All is well").waitFor();
   return await screenshotDownTo(page.getByRole("listitem").filter({ hasText: "was killed" }), 0);

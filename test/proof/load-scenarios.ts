@@ -7,7 +7,6 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
-import { eventually } from "../../lab/harness/wait.ts";
 import type { InjectedFault } from "../../lab/torture/fault-injector.ts";
 import type { FaultKind, FaultTarget } from "../../lab/torture/fault-kinds.ts";
 import type { LoadOptions } from "../../lab/torture/load-generator.ts";
@@ -69,6 +68,7 @@ export const faultSteps = {
   "killed market": { kind: "kill-all" },
   // The pause is long enough for a new leader to be elected, so the old one resumes believing that it still leads.
   "deposed leader": { kind: "pause-leader", lastsMs: 3_000 },
+  "disturbed transfer": { kind: "hand-over" },
   "paused leader": { kind: "pause-leader" },
   "paused front-end": { kind: "pause-front-end", delayMsMax: leaseMs + schedulingNoiseMs },
   "paused leader and front-end": { kind: "pause-several", target: "leader and front-end" },
@@ -89,8 +89,6 @@ export interface LoadScenario extends LoadOptions, Pick<RecordedRunOptions, "dir
    * both.
    */
   readonly ports?: "own" | "public" | "all";
-  /** After each fault, wait until leadership was transferred back to the replica with the highest id. */
-  readonly awaitsTransfers?: true;
   /**
    * If set, the consistency checker itself is tested too: violations are inserted into copies of the recorded history,
    * and it must find them. The history must be long enough for that.
@@ -108,7 +106,6 @@ interface InjectedFaultStep extends InjectedFault {
 }
 
 const ordersBetweenFaults = 30;
-const transferWithinMs = 40_000;
 /**
  * A pause in orders is attributed to a leadership transfer if it occurs within this many nanoseconds of the transfer.
  */
@@ -122,20 +119,12 @@ function interleaveFaults(counts: Partial<Record<FaultStepName, number>>): reado
   return places.sort((a, b) => a.at - b.at).map(({ name }) => name);
 }
 
-async function waitForPreferredLeader(market: Market): Promise<void> {
-  await eventually(
-    "the replica with the highest id to lead",
-    () => market.hasPreferredLeader(),
-    transferWithinMs,
-  );
-}
-
 export async function proveUnderLoad(
   market: Market,
   scenario: LoadScenario,
   findings: Findings,
 ): Promise<void> {
-  const { faults = {}, restMs = 150, orders = 0, ports = "own", awaitsTransfers, falsifies } = scenario;
+  const { faults = {}, restMs = 150, orders = 0, ports = "own", falsifies } = scenario;
   const history = market.file("history.jsonl");
   const random = seededRandom(scenario.seed ?? 1);
   const rows = (await market.untilHealthy()).processes;
@@ -149,7 +138,6 @@ export async function proveUnderLoad(
     { ...scenario, history, urls },
     async ({ load, recorder, injector }) => {
       for (const name of interleaveFaults(faults)) {
-        if (awaitsTransfers) await waitForPreferredLeader(market);
         const before = await market.untilHealthy();
         await load.waitForOrders(ordersBetweenFaults);
         await sleep(random() * 2 * restMs);
@@ -161,14 +149,13 @@ export async function proveUnderLoad(
         const { leader, term } = await market.status();
         struck.push({ ...injected, name, to, isAlone: leader === before.leader && term === before.term });
       }
-      if (awaitsTransfers) await waitForPreferredLeader(market);
       while (recorder.placedOrderNumbers.length < orders) await load.waitForOrders(ordersBetweenFaults);
     },
   );
   findings.faults.push(...run.anomalies);
   reportLoad(run, findings);
   reportDelays(struck, run.recorder.writeAnswerTimesNs, findings);
-  if (awaitsTransfers) reportTransfers(run, findings);
+  if ("disturbed transfer" in faults) reportTransfers(run, findings);
   if (falsifies) requireFalsificationsRejected(await readFile(history, "utf8"), findings);
 }
 

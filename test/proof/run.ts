@@ -108,14 +108,14 @@ function frontEndRuns(): readonly ProofRun[] {
     "leader killed while a front-end was paused": Math.floor(kills),
   };
   const transfers = Number(values.transfers) / 2;
-  const deposed = { "killed leader": Math.ceil(transfers), "deposed leader": Math.floor(transfers) };
+  const replaced = { "disturbed transfer": Math.ceil(transfers), "deposed leader": Math.floor(transfers) };
   const many = { writers: 32, readers: 8, crossReaders: 4, pipelinedEveryMs: 10 };
   const paced = { writers: 16, readers: 4, crossReaders: 2, rate: 500, readRate: 300, pipelinedEveryMs: 25 };
   const scenarios: Readonly<Record<string, LoadScenario>> = {
     undisturbed: { ...many, orders: numberOrDefault(values.orders, 100_000) },
     pauses: { ...paced, faults },
     "leader-kills": { ...paced, faults: killed },
-    transfers: { ...paced, faults: deposed, awaitsTransfers: true },
+    transfers: { ...paced, faults: replaced },
   };
   return Object.entries(scenarios)
     .filter(([name]) => values.only?.includes(name) !== false)
