@@ -1,11 +1,12 @@
-/** Runs a benchmark script as a child process, and receives its IPC messages. */
-import { fork } from "node:child_process";
+/** Runs a benchmark script as a child process, and exchanges IPC messages with it. */
+import { fork, type Serializable } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { hasExited } from "../lab/harness/processes.ts";
 
 export interface Program {
   readonly pid: number;
+  send(message: Serializable): void;
   /** Resolves to the child's next message. If the child exits first, rejects with the error that it printed. */
   reply(): Promise<unknown>;
   /** Disconnects from the child process, and resolves when it has exited. */
@@ -33,6 +34,7 @@ export function startProgram(file: string, words: readonly string[] = []): Progr
   };
   return {
     pid: child.pid ?? 0,
+    send: (message) => void child.send(message),
     reply,
     close: async () => {
       if (!hasExited(child) && child.connected) child.disconnect();
