@@ -45,5 +45,7 @@ test("src uses no private or undocumented field of Node's sockets and HTTP objec
   const found = files.flatMap((file) =>
     findPrivateFieldNames(readFileSync(join(cwd, file), "utf8")).map((name) => `${file}: ${name}`),
   );
-  assert.deepEqual(found, []);
+  // The one exception. Node's documentation of `server.listen(handle)` names this field, and there is no other way to
+  // pass a listening socket to a process that must not accept on it. processes/kept-port.test.ts notices if it changes.
+  assert.deepEqual(new Set(found), new Set(["lib/net/listening-socket.ts: _handle"]));
 });

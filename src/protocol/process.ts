@@ -9,6 +9,7 @@ import type { FeatureEvent } from "../app/operation.ts";
 import type { EventOf } from "../lib/event.ts";
 import type { Address, ServiceAddress } from "../lib/net/address.ts";
 import type { LinkRules } from "../lib/net/link-faults.ts";
+import type { ListeningSocket } from "../lib/net/listening-socket.ts";
 import type { ArchiveConfig, ArchiveStatus } from "./archive.ts";
 import type { CourseConfig, TierAddress } from "./course.ts";
 import type { Crash } from "./crash.ts";
@@ -106,6 +107,8 @@ export interface FrontendConfig {
    * message).
    */
   readonly listen: Address;
+  /** Set if the supervisor keeps the port of `listen` open while this front-end restarts. See `ProcessHost.sharePort`. */
+  readonly sharesPort?: true;
   /**
    * If set, client connections use TLS, with the certificate that `ProcessHost` provides. Connections that arrive on
    * the supervisor's `plainPort` stay unencrypted.
@@ -432,8 +435,15 @@ export type FromProcess =
   /** Complete access log lines, and the number of lines that the front-end had to drop after them. */
   | { readonly kind: "requests"; readonly lines: string; readonly dropped: number }
   | { readonly kind: "status"; readonly ticket: number; readonly status: ProcessStatus }
-  /** The reply to `ping`, which shows that the event loop runs. `isFull` means that the front-end would refuse another connection. */
-  | { readonly kind: "pong"; readonly isFull?: true }
+  /**
+   * The reply to `ping`, which shows that the event loop runs. `isFull` means that the front-end would refuse another
+   * connection. `wantsPort` answers `offersPort`: the front-end will send `ask-port` instead of binding the port.
+   */
+  | { readonly kind: "pong"; readonly isFull?: true; readonly wantsPort?: true }
+  /** Sent together with the listening socket that a front-end with `sharesPort` has bound. */
+  | { readonly kind: "keep-port" }
+  /** The front-end is ready to accept connections on the offered port. The reply is `port`. */
+  | { readonly kind: "ask-port" }
   /**
    * The reply to `connection`, sent before reading from the connection. Without it, the supervisor may pass the
    * connection to another front-end.
@@ -483,8 +493,13 @@ export type ToProcess =
   | { readonly kind: "ask-status"; readonly ticket: number }
   | { readonly kind: "ask-digest"; readonly ticket: number }
   | { readonly kind: "ask-metrics"; readonly ticket: number }
-  /** A liveness check. `hasBacklog` means that connections to the public port are waiting for a front-end. */
-  | { readonly kind: "ping"; readonly hasBacklog?: true }
+  /**
+   * A liveness check. `hasBacklog` means that connections to the public port are waiting for a front-end. `offersPort`
+   * is sent before `start`, and means that the supervisor has kept the listening socket of the front-end's last run.
+   */
+  | { readonly kind: "ping"; readonly hasBacklog?: true; readonly offersPort?: true }
+  /** Sent together with the kept listening socket, or without one if the supervisor has closed it meanwhile. */
+  | { readonly kind: "port" }
   /** Sent together with a socket: a client's connection to the public port. */
   | { readonly kind: "connection" }
   /** The current certificate. Sent to front-ends that speak TLS, before `start` and at every change. */
@@ -532,6 +547,13 @@ export interface ProcessHost {
   readonly openFilesMax?: number | undefined;
   /** The current certificate of a front-end that speaks TLS. */
   readonly certificate?: Certificate | undefined;
+  /** Gives the supervisor a copy of the front-end's listening socket, to keep for the next run. */
+  sharePort?(socket: ListeningSocket): void;
+  /**
+   * Set if the supervisor has kept the listening socket of this front-end's last run, so that connections may be
+   * waiting. Resolves to the socket, on which the caller must listen at once, or to `undefined` if it was closed.
+   */
+  readonly takeKeptPort?: (() => Promise<ListeningSocket | undefined>) | undefined;
   /**
    * Registers a listener that gets the full list of order replicas whenever the list changes. The listener is called
    * even during startup, because the process may be waiting for replicas that have since been removed.

@@ -14,6 +14,7 @@ import type { RouteContext } from "../../api/http/route-context.ts";
 import { changeCounters, featureApis } from "../../api/routes/index.ts";
 import { present } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
+import type { ListeningSocket } from "../../lib/net/listening-socket.ts";
 import { residentBytes } from "../../lib/resident-bytes.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
@@ -64,6 +65,9 @@ interface Frontend extends MarketServices {
  * timeout for the session, because only a leader can open one. Until then the front-end serves the requests that need
  * no session, and answers orders and `/readyz` with 503; its parent process reports that it is still waiting. Rejects
  * with `OperatingFailure` if the port is in use.
+ *
+ * If the supervisor has kept the port open since the last run, the front-end first waits a limited time for its
+ * session, so that the orders on the waiting connections are placed.
  */
 export async function startFrontend(config: FrontendConfig, host: ProcessHost): Promise<RunningProcess> {
   const market = parseServedMarket(config.market);
@@ -75,7 +79,15 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   const routeContext = { ...createRouteContext(frontend), tracing };
   frontend.features = featureApis.map(({ routes, start }) => ({ routes, part: start?.(routeContext) }));
   const { replicas, sessionKeeper, connections, features } = frontend;
-  const http = await serveHttp(frontend, routeContext, dialect).catch((error: unknown) => {
+  const hasStarted = (): boolean =>
+    sessionKeeper.session !== undefined && features.every(({ part }) => part?.isReady?.() ?? true);
+  let keptSocket: ListeningSocket | undefined;
+  if (host.takeKeptPort !== undefined) {
+    const untilMs = now() + frontendTimes.sessionWaitMs;
+    await frontend.waitUntil(() => hasStarted() || now() > untilMs);
+    keptSocket = await host.takeKeptPort();
+  }
+  const http = await serveHttp(frontend, routeContext, dialect, keptSocket).catch((error: unknown) => {
     replicas.close();
     throw error;
   });
@@ -84,9 +96,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     http.setKeepAlive(!isDraining);
     for (const { part } of features) part?.setDraining?.(isDraining);
   });
-  const hasStarted = (): boolean =>
-    sessionKeeper.session !== undefined && features.every(({ part }) => part?.isReady?.() ?? true);
-  await frontend.waitUntil(() => hasStarted() || host.stopSignal?.aborted === true);
+  if (!hasStarted()) await frontend.waitUntil(() => hasStarted() || host.stopSignal?.aborted === true);
   return {
     status: () => frontendStatus(frontend, http),
     metrics: () =>
@@ -207,6 +217,7 @@ function serveHttp(
   frontend: Frontend,
   routeContext: RouteContext,
   dialect: Dialect | undefined,
+  keptSocket: ListeningSocket | undefined,
 ): Promise<HttpListener> {
   const { config, host, features, connections, requestWatcher } = frontend;
   const { resource } = frontend.market;
@@ -218,6 +229,8 @@ function serveHttp(
   );
   return openHttpServer({
     address: config.listen,
+    keptSocket,
+    onBound: config.sharesPort && ((socket) => host.sharePort?.(socket)),
     tls: config.tls && { ...config.tls, certificate: () => present(host.certificate, "a certificate") },
     keepAliveMs: config.keepAliveMs,
     resource,
@@ -261,7 +274,7 @@ function frontendStatus(
  * the market. Then closes all connections.
  */
 async function stopFrontend(frontend: Frontend, http: HttpListener): Promise<void> {
-  const { replicas, sessionKeeper, batchWindow, items, features, pages } = frontend;
+  const { config, connections, replicas, sessionKeeper, batchWindow, items, features, pages } = frontend;
   if (frontend.isStopping) return;
   frontend.isStopping = true;
   // Give up the cache lease first, so that writes no longer wait for this process's acknowledgements.
@@ -271,6 +284,10 @@ async function stopFrontend(frontend: Frontend, http: HttpListener): Promise<voi
   http.drain();
   replicas.requestFlush();
   const stopMs = now() + frontendTimes.stopMs;
+  if (config.sharesPort) {
+    const untilMs = now() + frontendTimes.lastRequestsMs;
+    await frontend.waitUntil(() => connections.open === 0 || now() > untilMs);
+  }
   const isIdle = (): boolean =>
     replicas.pendingOrders === 0 && replicas.pendingReads === 0 && batchWindow.idle;
   await frontend.waitUntil(() => isIdle() || now() > stopMs);

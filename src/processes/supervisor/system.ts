@@ -287,7 +287,7 @@ async function launchMarket(startup: StartupContext, down: () => Promise<void>):
 
 /**
  * Opens the addresses on which the supervisor accepts connections and hands them to front-ends. If there is only one
- * front-end, it listens on the public address itself.
+ * front-end, it listens on the public address itself (children/kept-port.ts).
  */
 async function openPublicPort({
   frontends,

@@ -81,7 +81,7 @@ test("the console's prediction for a fault says whether orders will pause, stop 
     describeFaultEffect(makeClusterStatus(), { ...kill("followers"), stayDown: false }),
     /^Orders stop until the restart/,
   );
-  assert.match(describeFaultEffect(makeClusterStatus(), kill("frontends")), /^Clients cannot connect/);
+  assert.match(describeFaultEffect(makeClusterStatus(), kill("frontends")), /^Clients get no answer/);
   assert.match(describeFaultEffect(makeClusterStatus(), kill("catalog-1")), /^Orders continue; one more/);
   const isolate = { verb: "cut", a: "leader", b: "followers", oneWay: false } as const;
   assert.match(describeFaultEffect(makeClusterStatus(), isolate), /^Orders pause/);

@@ -112,7 +112,7 @@ export function describeFaultEffect(cluster: ClusterStatus, request: FaultReques
   const isLost = (row: ProcessRow): boolean => row.life !== "ready";
   const frontends = then.processes.filter(({ role }) => role === "frontend");
   if (frontends.length > 0 && frontends.every(isLost))
-    return "Clients cannot connect until a front-end is back. Nothing is lost.";
+    return "Clients get no answer until a front-end is back. Nothing is lost.";
   const leader = then.processes.find(({ name }) => name === cluster.leader);
   const isLeaderCut = then.links?.cuts.some(({ from, to }) => from === leader?.name || to === leader?.name);
   const pauses =

@@ -300,6 +300,16 @@ export const frontendTimes = {
    * front-end sends the replicas a wake-up message at this interval.
    */
   wakeMs: 50,
+  /**
+   * How long a restarted front-end leaves connections waiting on the port that the supervisor has kept open, while it
+   * has no session. That is enough for an election. Afterwards it serves what needs no session.
+   */
+  sessionWaitMs: 2_000,
+  /**
+   * The part of `stopMs` for which a market's only front-end waits for requests on connections that it has accepted
+   * already. The next run cannot take these over. New connections wait meanwhile, so this time is short.
+   */
+  lastRequestsMs: 500,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,
   /** After `stopMs`, how long a stopping front-end waits for its session's last acknowledgement to be processed. */

@@ -12,6 +12,7 @@ import { httpLimits } from "../../../api/http/request/limits.ts";
 import { type Problem, problem } from "../../../api/http/request/problem.ts";
 import { OperatingFailure, systemErrorCode } from "../../../lib/failure.ts";
 import type { Address } from "../../../lib/net/address.ts";
+import { type ListeningSocket, listeningSocketOf } from "../../../lib/net/listening-socket.ts";
 import type { ClientConnections, ConnectionSlot } from "./client-connections.ts";
 import { type FastPathHandler, HttpConnection, type RequestHandler } from "./http-connection.ts";
 import { connectMethodReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
@@ -34,12 +35,16 @@ export interface HttpListener {
    * that arrives on it.
    */
   drain(): void;
-  /** Closes all connections, and resolves when the port is closed. Call it after `drain`. */
+  /** Closes all connections, and resolves when this process has closed the port. Call it after `drain`. */
   close(): Promise<void>;
 }
 
 export interface ListenerOptions {
   readonly address: Address;
+  /** A socket that already listens on `address`. If this is undefined, the listener binds the address. */
+  readonly keptSocket?: ListeningSocket | undefined;
+  /** Called with the listening socket, if the listener has bound the address itself. */
+  readonly onBound?: ((socket: ListeningSocket) => void) | undefined;
   readonly connections: ClientConnections;
   /** If this is undefined, all connections use plain HTTP. */
   readonly tls?: TlsOptions | undefined;
@@ -168,7 +173,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
 
   const server = createServer(accept);
   const closed = new Promise((resolve) => server.once("close", resolve));
-  const port = await listen(server, options.address);
+  const port = await listen(server, options);
   // Enforce the request timeouts here: Node's server checks its own `headersTimeout` and `requestTimeout` only if it
   // listens on a port itself.
   const rejectOverdue = async (): Promise<void> => {
@@ -202,13 +207,17 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   };
 }
 
-/** Starts listening on the address, and resolves with the bound port. */
-async function listen(server: Server, { host, port }: Address): Promise<number> {
+/** Starts listening on the kept socket or the address, and resolves with the bound port. */
+async function listen(server: Server, { address, keptSocket, onBound }: ListenerOptions): Promise<number> {
+  const { host, port } = address;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   // The error listener stays registered, so that later accept errors, such as a lack of file descriptors, are ignored.
   // The client retries.
   server.on("error", reject);
-  server.listen({ host, port, exclusive: true, backlog: httpLimits.backlog }, resolve);
+  if (keptSocket === undefined)
+    server.listen({ host, port, exclusive: true, backlog: httpLimits.backlog }, resolve);
+  // Listening sets the socket's backlog anew. With a handle, Node reads the backlog only from this argument.
+  else server.listen(keptSocket, httpLimits.backlog, resolve);
   await promise.catch((error: unknown) => {
     const why =
       systemErrorCode(error) === "EADDRINUSE"
@@ -216,6 +225,7 @@ async function listen(server: Server, { host, port }: Address): Promise<number> 
         : `cannot listen on ${host}:${port}`;
     throw new OperatingFailure("unavailable", why, { cause: error });
   });
+  if (keptSocket === undefined) onBound?.(listeningSocketOf(server));
   const bound = server.address();
   return typeof bound === "object" && bound !== null ? bound.port : 0;
 }

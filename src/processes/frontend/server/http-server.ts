@@ -35,7 +35,9 @@ import { createFastPathHandler } from "./direct-answers.ts";
 import type { ServedRoute } from "./router.ts";
 import { type RouteMatch, Router } from "./router.ts";
 
-interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepAliveMs"> {
+interface HttpOptions
+  extends CacheContext,
+    Pick<ListenerOptions, "tls" | "keepAliveMs" | "keptSocket" | "onBound"> {
   readonly resource: string;
   readonly leased: LeasedReads<PreparedReply, unknown>;
   readonly routes: readonly ServedRoute[];
@@ -67,7 +69,7 @@ const blankIcon = `<svg xmlns="http://www.w3.org/2000/svg"/>`;
 
 /** Rejects with `OperatingFailure` if the address cannot be listened on. */
 export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
-  const { address, connections, tls, keepAliveMs, dialect, logRequest, now } = given;
+  const { address, keptSocket, onBound, connections, tls, keepAliveMs, dialect, logRequest, now } = given;
   const { requestWatcher, tracing, logsCustomers } = given;
   const router = new Router(given.routes);
   const routeOf = (url: string): string | undefined => router.find("GET", splitUrl(url).path)?.route.path;
@@ -119,7 +121,8 @@ export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
     serve(new NodeHttpContext(request, response, options), request.method, url);
   };
 
-  return openHttpListener({ address, connections, tls, keepAliveMs, answer, answerDirectly, refuse, now });
+  const listening = { address, keptSocket, onBound, connections, tls, keepAliveMs };
+  return openHttpListener({ ...listening, answer, answerDirectly, refuse, now });
 }
 
 /** The permission needed to see the list of processes on the start page. It is the same as for `/cluster`. */

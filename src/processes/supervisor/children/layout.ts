@@ -126,8 +126,8 @@ export interface Layout {
   readonly orders: readonly ServiceAddress[];
   readonly catalogs: readonly ServiceAddress[];
   /**
-   * A single front-end listens on the public address itself. If there are several, each has an internal address of its
-   * own.
+   * A single front-end listens on the public address itself, which stays open while it restarts (kept-port.ts). If
+   * there are several, each has an internal address of its own.
    */
   readonly frontends: readonly ServiceAddress[];
   /**
@@ -328,6 +328,7 @@ export function buildProcessConfigs(
         ...{ role: "frontend" as const, name, id, cluster, ...reached, ...served, ...start },
         ...(options.runSettings.logsCustomers && { logsCustomers: true }),
         ...(options.runSettings.exportsTraces && { exportsTraces: true }),
+        ...(frontends.length === 1 && options.startInline === undefined && { sharesPort: true }),
         ...(localToken !== undefined && { localToken }),
         ...(plainAddress !== undefined && { tls: { plainPort: plainAddress.port } }),
         ...(dialect !== undefined && { dialect }),

@@ -8,6 +8,7 @@ import { latestRules } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { linkFaults } from "../../../lib/net/link-faults.ts";
+import type { ListeningSocket } from "../../../lib/net/listening-socket.ts";
 import { residentBytes } from "../../../lib/resident-bytes.ts";
 import { within } from "../../../lib/waiting.ts";
 import { type Crash, describeCrash } from "../../../protocol/crash.ts";
@@ -80,6 +81,7 @@ export class SupervisedProcessHost implements ProcessHost {
   onWarmUp: () => void = () => {};
   certificate: Certificate | undefined;
   repeatedCrash: Crash | undefined;
+  takeKeptPort: ProcessHost["takeKeptPort"];
   tracesRequests = false;
   admitsOlderHosts = false;
   #name = "";
@@ -98,6 +100,7 @@ export class SupervisedProcessHost implements ProcessHost {
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
   #isDraining = false;
   #onDraining: (isDraining: boolean) => void = () => {};
+  readonly #keptPort = Promise.withResolvers<ListeningSocket | undefined>();
 
   constructor(start: StartRole, channel = ipcChannel) {
     this.#startRole = start;
@@ -149,6 +152,10 @@ export class SupervisedProcessHost implements ProcessHost {
   onDraining(listener: (isDraining: boolean) => void): void {
     this.#onDraining = listener;
     listener(this.#isDraining);
+  }
+
+  sharePort(socket: ListeningSocket): void {
+    this.#channel.send({ kind: "keep-port" }, undefined, socket);
   }
 
   async cluster(): Promise<ClusterStatus> {
@@ -220,7 +227,14 @@ export class SupervisedProcessHost implements ProcessHost {
       case "ask-digest":
         void this.#answerDigest(message.ticket);
         return;
+      case "port":
+        this.#keptPort.resolve(handle as ListeningSocket | undefined);
+        return;
       case "ping":
+        if (message.offersPort) {
+          this.#acceptPortOffer();
+          return;
+        }
         this.#runningRole?.notePortBacklog?.(message.hasBacklog === true);
         this.#send({ kind: "pong", ...(this.#runningRole?.isFull?.() === true && { isFull: true }) });
         return;
@@ -290,6 +304,14 @@ export class SupervisedProcessHost implements ProcessHost {
     const earlier = this.#warmUpRole;
     this.#warmUpRole = config && startScratchRole((host) => this.#startRole(config, host));
     await Promise.all([this.#warmUpRole?.started, earlier?.stop()]);
+  }
+
+  #acceptPortOffer(): void {
+    this.takeKeptPort = () => {
+      this.#send({ kind: "ask-port" });
+      return this.#keptPort.promise;
+    };
+    this.#send({ kind: "pong", wantsPort: true });
   }
 
   /**

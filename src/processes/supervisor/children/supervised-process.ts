@@ -4,9 +4,11 @@
  */
 
 import { spawn } from "node:child_process";
+import type { Socket } from "node:net";
 import { assert } from "../../../lib/assert.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
+import type { ListeningSocket } from "../../../lib/net/listening-socket.ts";
 import type { Crash } from "../../../protocol/crash.ts";
 import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
 import type {
@@ -20,6 +22,7 @@ import type { ObservedEvent, SupervisorEvent } from "../../../protocol/timeline.
 import type { Child } from "./child.ts";
 import { ConnectionTarget } from "./connection-target.ts";
 import { monotonicMs } from "./event-clock.ts";
+import { KeptPort } from "./kept-port.ts";
 import {
   afterExit,
   afterReady,
@@ -104,6 +107,7 @@ const kindsValidAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
   "event",
   "requests",
   "taken",
+  "keep-port",
   "reached",
   "crashed",
   "failed",
@@ -137,6 +141,10 @@ export class SupervisedProcess {
   readonly #requests = new PendingRequests<FromProcess>();
   /** The latest configuration message of each kind. All of them are sent again whenever the process starts. */
   readonly #configMessages = new Map<ConfigMessage["kind"], ConfigMessage>();
+  /** Used only if the process is the market's only front-end. */
+  readonly #keptPort = new KeptPort();
+  /** True until the child has said whether it wants the kept port. Its configuration is held back until then. */
+  #isOfferingPort = false;
   #child: Child | undefined;
   #lifecycle = neverStarted;
   /** True while `kill --stay-down` has sent SIGKILL, but the process has not exited yet. */
@@ -233,7 +241,7 @@ export class SupervisedProcess {
     this.#exitPromise = Promise.withResolvers<void>();
     child.stdout?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
     child.stderr?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
-    child.on("message", (message) => this.#receive(child, message as FromProcess));
+    child.on("message", (message, handle) => this.#receive(child, message as FromProcess, handle));
     this.connections.attach(child);
     // Unlike "close", "exit" does not wait for grandchildren that hold the pipes open. Remaining output is still read.
     child.once("exit", (code, signal) => this.#onExit(child, code, signal));
@@ -243,8 +251,22 @@ export class SupervisedProcess {
     });
     if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid, run: this.plan.run });
     this.#owner.changed();
+    // The offer is a `ping`, because front-ends of every version answer that before they are configured.
+    this.#isOfferingPort = this.#keptPort.isOpen;
+    if (this.#isOfferingPort) this.#send({ kind: "ping", offersPort: true });
+    else this.#sendConfigMessages();
+  }
+
+  #sendConfigMessages(): void {
     for (const setting of configMessageKinds.flatMap((kind) => this.#configMessages.get(kind) ?? []))
       this.#send(setting);
+  }
+
+  #finishPortOffer(isWanted: boolean): void {
+    this.#isOfferingPort = false;
+    // A front-end of 0.9 binds the port itself, which fails while the kept socket is open.
+    if (!isWanted) this.#keptPort.close();
+    this.#sendConfigMessages();
   }
 
   /** Sends a configuration message to the process now, and stores it to be sent again after each restart. */
@@ -351,6 +373,7 @@ export class SupervisedProcess {
     this.#lifecycle = { ...this.#lifecycle, desired: "down" };
     this.#isBeingKilled = false;
     clearTimeout(this.#restartTimer);
+    this.#keptPort.close();
   }
 
   /** Ask the process to stop, and kill it if it does not within `withinMs`. Resolves when it has exited. */
@@ -373,7 +396,9 @@ export class SupervisedProcess {
    */
   #stopAfterSignal(child: Child): void {
     setTimeout(() => {
-      if (child === this.#child && this.#lifecycle.desired === "running") this.#send({ kind: "stop" });
+      if (child !== this.#child || this.#lifecycle.desired !== "running") return;
+      this.#keptPort.noteUnattended();
+      this.#send({ kind: "stop" });
     }, supervisorSignalWaitMs).unref();
   }
 
@@ -381,12 +406,12 @@ export class SupervisedProcess {
     this.#owner.onEvent({ monotonicMs: at, process: this.plan.name, event });
   }
 
-  #send(message: ToProcess): void {
+  #send(message: ToProcess, socket?: ListeningSocket): void {
     // Ignore errors from sending on a closing channel: the "exit" event reports that the process has ended.
-    if (this.#child?.connected) this.#child.send(message, undefined, {}, () => undefined);
+    if (this.#child?.connected) this.#child.send(message, socket as Socket | undefined, {}, () => undefined);
   }
 
-  #receive(child: Child, message: FromProcess): void {
+  #receive(child: Child, message: FromProcess, handle: unknown): void {
     // A message from an exited child may arrive after the restart. Most such messages say nothing about the new child,
     // and are dropped.
     if (child !== this.#child && !kindsValidAfterExit.has(message.kind)) return;
@@ -400,7 +425,14 @@ export class SupervisedProcess {
         return;
       }
       case "pong":
-        this.connections.recordResponse(message.isFull);
+        if (this.#isOfferingPort) this.#finishPortOffer(message.wantsPort === true);
+        else this.connections.recordResponse(message.isFull);
+        return;
+      case "keep-port":
+        this.#keepPort(child, handle as ListeningSocket | undefined);
+        return;
+      case "ask-port":
+        this.#send({ kind: "port" }, this.#keptPort.handOver());
         return;
       case "taken":
         this.connections.recordAcknowledgement();
@@ -457,6 +489,13 @@ export class SupervisedProcess {
     }
   }
 
+  #keepPort(child: Child, socket: ListeningSocket | undefined): void {
+    if (socket === undefined) return;
+    // A socket that no run will be offered must be closed, or the next run could not bind the port.
+    if (child === this.#child && this.#lifecycle.desired === "running") this.#keptPort.keep(socket);
+    else socket.close();
+  }
+
   #onExit(child: Child, code: number | null, signal: string | null): void {
     if (this.#child !== child) return;
     // Capture `#exitPromise` before a restart replaces it.
@@ -471,6 +510,8 @@ export class SupervisedProcess {
       this.#configMessages.set("start", { ...start, config: { ...start.config, isCommonStart: false } });
     const { lifecycle, restartInMs } = afterExit(this.#lifecycle, performance.now());
     this.#lifecycle = lifecycle;
+    if (restartInMs === null) this.#keptPort.close();
+    else this.#keptPort.noteUnattended();
     this.emit({ kind: "process-exited", code, signal, wanted: lifecycle.desired === "down", restartInMs });
     if (restartInMs === 0) this.spawn();
     else if (restartInMs !== null) this.#restartTimer = setTimeout(() => this.spawn(), restartInMs);

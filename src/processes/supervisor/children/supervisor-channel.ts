@@ -2,10 +2,12 @@
  * The channel between the supervisor and a front-end, catalog or replica. It is IPC, or plain function calls in a
  * standalone market (inline-child.ts).
  */
+import type { SendHandle } from "node:child_process";
+import type { ListeningSocket } from "../../../lib/net/listening-socket.ts";
 import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
 
 export interface ChannelEvents {
-  /** Receives a message from the supervisor. For a `connection` message, `handle` is the socket. */
+  /** Receives a message from the supervisor. For a `connection` or `port` message, `handle` is the socket. */
   message(message: ToProcess, handle: unknown): void;
   /** Called when this child process receives SIGTERM or SIGHUP. */
   signalled(): void;
@@ -18,7 +20,7 @@ export interface SupervisorChannel {
    */
   readonly reportsProcess: boolean;
   listen(events: ChannelEvents): void;
-  send(message: FromProcess, sent?: () => void): void;
+  send(message: FromProcess, sent?: () => void, socket?: ListeningSocket): void;
   /** Writes an error message synchronously. */
   print(text: string): void;
   /** Ends this front-end, catalog or replica. With a non-zero code it exits the whole process, and does not return. */
@@ -41,9 +43,9 @@ export const ipcChannel: SupervisorChannel = {
     // The channel may have closed before the listener was added.
     if (!process.connected) process.exit(1);
   },
-  send(message, sent) {
+  send(message, sent, socket) {
     // A message for a closing channel can be dropped, because the "disconnect" handler then exits the process.
-    if (process.connected) process.send?.(message, undefined, undefined, () => sent?.());
+    if (process.connected) process.send?.(message, socket as SendHandle, undefined, () => sent?.());
   },
   // This needs no flush before an exit, because Node writes to a pipe synchronously.
   print: (text) => void process.stderr.write(`${text}\n`),
