@@ -14,7 +14,7 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
 import { readTextFile } from "../../src/lib/files/text-file.ts";
 import { probePortError } from "../../src/lib/net/port-blocks.ts";
-import { callOverHttps, shopHostname } from "./https.test-support.ts";
+import { callOverHttps, type SecureRequest, shopHostname } from "./https.test-support.ts";
 import { startMarket } from "./market.test-support.ts";
 
 /** More connections than fit into Node's default backlog of 511. */
@@ -22,10 +22,12 @@ const crowd = 600;
 const skipWithShortQueue =
   Number(readTextFile("/proc/sys/net/core/somaxconn") ?? 0) < crowd && "the kernel's accept queue is short";
 
-const order = {
-  body: JSON.stringify({ name: "FishCo", quantity: 1, type: "sell" }),
+type OrderType = "buy" | "sell";
+
+const order = (type: OrderType): SecureRequest => ({
+  body: JSON.stringify({ name: "FishCo", quantity: 1, type }),
   headers: { "content-type": "application/json" },
-};
+});
 
 async function openConnection(t: TestContext, { port }: Market): Promise<Socket> {
   const socket = connect(port, "127.0.0.1");
@@ -38,7 +40,7 @@ async function openConnection(t: TestContext, { port }: Market): Promise<Socket>
 async function orderOn(socket: Socket, ca: Buffer): Promise<number | undefined> {
   const createConnection = (): Socket => connectSecurely({ socket, ca, servername: shopHostname });
   const url = `https://127.0.0.1:${socket.remotePort}/orders`;
-  return (await callOverHttps(url, { ...order, agent: undefined, createConnection })).status;
+  return (await callOverHttps(url, { ...order("buy"), agent: undefined, createConnection })).status;
 }
 
 /** Kills the front-end, and opens a connection before the supervisor can start the next one. */
@@ -63,8 +65,8 @@ test("the public port of a market with one front-end", { skip }, async (t) => {
   const ca = readFileSync(cert);
   const words = ["--tls-cert", cert, "--tls-key", key];
   const market = await startMarket(t, { orders: 1, catalogs: 0, frontends: 1, words });
-  const placeOrder = async (): Promise<number | undefined> =>
-    (await callOverHttps(`${market.url}/orders`, { ...order, ca })).status;
+  const placeOrder = async (type: OrderType): Promise<number | undefined> =>
+    (await callOverHttps(`${market.url}/orders`, { ...order(type), ca })).status;
   const isReadyAfter = async (pid: number | null): Promise<boolean> => {
     const row = await market.process("frontend-1");
     return row.life === "ready" && row.pid !== pid;
@@ -85,7 +87,9 @@ test("the public port of a market with one front-end", { skip }, async (t) => {
     const statuses = new Set<unknown>();
     let hasRestarted = false;
     const shop = async (): Promise<void> => {
-      while (!hasRestarted) statuses.add(await placeOrder().catch(String));
+      // Selling and buying in turn keeps the stock within its limits, however many orders are placed.
+      while (!hasRestarted)
+        for (const type of ["sell", "buy"] as const) statuses.add(await placeOrder(type).catch(String));
     };
     const shoppers = Array.from({ length: 8 }, shop);
     market.signal("SIGTERM", [frontend]);
@@ -105,7 +109,7 @@ test("the public port of a market with one front-end", { skip }, async (t) => {
 
   await t.test("is closed while the front-end is kept down, and is kept again after its start", async (t) => {
     await market.killAndKeepDown("frontend-1");
-    await assert.rejects(placeOrder(), { code: "ECONNREFUSED" });
+    await assert.rejects(placeOrder("buy"), { code: "ECONNREFUSED" });
     await market.start("frontend-1");
     await eventually("the start", () => isReadyAfter(null));
     assert.equal(await orderOn(await connectWithoutFrontend(t, market), ca), 200);
