@@ -3,9 +3,11 @@
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
+import { text } from "node:stream/consumers";
 import { after, before, describe, test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
+import { within } from "../../lib/waiting.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import { startFrontend } from "./main.ts";
 import type { FakeReplica } from "./testing/fake-replica.test-support.ts";
@@ -197,4 +199,24 @@ test("before a front-end shuts down, it answers its pending orders and records i
   assert.equal(world.market.position, position + 1, "the acknowledgement was logged");
   await assert.rejects(fetch(`${world.url}/livez`));
   await world.close();
+});
+
+test("a market's only front-end places an order that arrives on an accepted connection after its stop has begun", async (t) => {
+  const world = await startWorld({ config: { sharesPort: true } });
+  t.after(() => world.close());
+  const socket = connect(world.port, "127.0.0.1");
+  await once(socket, "connect");
+  // Connections are accepted in order, so this reply shows that the first one was accepted.
+  await world.get("/livez");
+  // Stop the clock, so that the time for last requests cannot run out on a busy machine.
+  const nowMs = performance.now();
+  const clock = t.mock.method(performance, "now", () => nowMs);
+  const stopping = world.frontend.stop();
+  assert.equal(await within(200, stopping), "late");
+  const body = JSON.stringify({ name: "FishCo", quantity: 1 });
+  const head = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${body.length}`;
+  socket.write(`POST /orders HTTP/1.1\r\n${head}\r\n\r\n${body}`);
+  assert.match(await text(socket), /^HTTP\/1\.1 200 /);
+  clock.mock.restore();
+  await stopping;
 });
