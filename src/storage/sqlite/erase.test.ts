@@ -16,10 +16,11 @@ import type { Command } from "../../app/schema.ts";
 import { holdRules } from "../../features/holds/requests.ts";
 import { longTest } from "../../lib/depth.test-support.ts";
 import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
-import { integritySince } from "../../market/versions.ts";
+import { correctionsSince, integritySince } from "../../market/versions.ts";
 import { findAllOrders } from "../store/all-pages.test-support.ts";
 import { openForReading } from "./file/database.ts";
 import { Scratch } from "./scratch.test-support.ts";
+import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -133,6 +134,41 @@ test("an erased customer's metadata and tracking numbers disappear from reads at
   const files = readdirSync(scratch.dir).map((name) => readFileSync(join(scratch.dir, name)));
   assert.ok(files.some((bytes) => bytes.includes("home of Bob")));
   assert.ok(!files.some((bytes) => bytes.includes("home of Ann")));
+});
+
+test("in a group of many journal rows, each erasure removes the texts before it and keeps those after it", async () => {
+  const store = await scratch.open();
+  const shop = new Shop();
+  let index = 0;
+  const append = (...commands: readonly Command[]): void => {
+    store.append(logIndex(++index), term(1), shop.run(commands).rows);
+  };
+  const items = [{ name: "Lamp", priceMinor: 5, quantity: 1_000 }];
+  append({ kind: "found", rules: correctionsSince, definition: { ...goods, items } });
+  await store.flush();
+  const cart = { shape: "single", lines: [named("Lamp", 1)], ticks: 9, ticksMax: 9, unitsMax: 1 } as const;
+  const holdsPerVisit = 230;
+  for (const [visit, customer] of ["Ann", "Bob", "Ann"].entries()) {
+    for (let i = visit * holdsPerVisit; i < (visit + 1) * holdsPerVisit; i++)
+      append({ kind: "hold", id: idempotencyKeyId(i + 1), hold: [i, 0, 0, 1], customer, ...cart });
+    const changes = shop.journal.map((row) => row.position);
+    if (visit < 2) append({ kind: "forget-customer", customer, orders: [], changes });
+  }
+  await store.flush();
+  assert.deepEqual((await store.digest()).problems, []);
+  await store.close();
+  const database = openForReading(scratch.file);
+  const stored = database.prepare<[], JournalColumns>("SELECT * FROM journal ORDER BY position").all();
+  const indexed = database.prepare("SELECT position FROM journal_customers ORDER BY position").pluck().all();
+  database.close();
+  const lastVisit = shop.journal.slice(-holdsPerVisit).map((row) => row.position);
+  const withName = stored.filter((row) => /Ann|Bob/.test(JSON.stringify(journalFromColumns(row))));
+  assert.equal(stored.length, shop.journal.length);
+  assert.deepEqual(
+    withName.map((row) => row.position),
+    lastVisit,
+  );
+  assert.deepEqual(indexed, lastVisit);
 });
 
 longTest(

@@ -28,6 +28,9 @@ import { changedRowsOf, journalOf, type SealedGroup, type StateAfterEntry } from
 import { hasFormat } from "./tables/file-upgrades.ts";
 import { linesToJson } from "./tables/order-lines-json.ts";
 
+/** The journal is decoded this many rows at a time, so that few decoded rows are in the heap at once. */
+const journalRowsPerChunk = 200;
+
 /**
  * Returns a function that writes a group of log entries durably, or throws without any effect. All its statements are
  * prepared once.
@@ -56,6 +59,13 @@ export function groupWriter(
       search.addOrder(order);
     }
   }
+  function addJournal(group: SealedGroup): void {
+    for (let start = 0; start < group.journal.length; start += journalRowsPerChunk) {
+      const rows = journalOf(group, start, start + journalRowsPerChunk);
+      for (const row of rows) tables.journal.add(row);
+      search.addJournal(rows);
+    }
+  }
   function addAnswers(encoded: ByteReader): void {
     while (encoded.remaining > 0) {
       const answer = schema.answer.read(encoded);
@@ -69,11 +79,10 @@ export function groupWriter(
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     tables.cancellations.end();
-    const journal = journalOf(group);
-    for (const row of journal) tables.journal.add(row);
+    addJournal(group);
     tables.journal.end();
-    search.addJournal(journal);
-    erase(journal);
+    // Erasures come last, because they change rows that must already be in the tables and in the search index.
+    if (group.hasErasure) erase(journalOf(group));
     for (const changes of group.tables) {
       const writer = present(described.get(changes.table), changes.table);
       writer.remove(changes.removed);

@@ -81,10 +81,11 @@ export interface SealedGroup {
   readonly forgotten: readonly Readonly<SequenceRange>[];
 }
 
-export const journalOf = ({ journal, rowBytes }: SealedGroup): JournalRow[] =>
-  journal.map((row) =>
-    typeof row === "number" ? schema.journalRow.read(new ByteReader(rowBytes, row)) : row,
-  );
+/** Decodes the group's journal rows, or those from index `start` up to, but not including, `end`. */
+export const journalOf = ({ journal, rowBytes }: SealedGroup, start?: number, end?: number): JournalRow[] =>
+  journal
+    .slice(start, end)
+    .map((row) => (typeof row === "number" ? schema.journalRow.read(new ByteReader(rowBytes, row)) : row));
 
 /** Yields the rows of one of the group's `tables`. */
 export function* changedRowsOf({ rowBytes }: SealedGroup, { table, rows }: SealedChanges): Iterable<unknown> {
@@ -107,8 +108,8 @@ interface EncodedRow {
 
 /**
  * An encoded row of more than `bytesMin` weighs one more for every `bytesPerUnit` beyond that. A hold can have thousands
- * of parts of a few bytes each, and is encoded again at every change. The writer thread decodes a group's whole journal
- * at once, and it must fit into that thread's heap.
+ * of parts of a few bytes each, and is encoded again at every change. The writer thread may decode a group's whole
+ * journal at once, and it must fit into that thread's heap.
  */
 const largeRow = { bytesMin: 256, bytesPerUnit: 64 } as const;
 
