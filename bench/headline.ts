@@ -48,6 +48,7 @@ export const headline: readonly HeadlineRow[] = [
 export const allRows: readonly HeadlineRow[] = [
   ...headline,
   rateRow("vs-bare", "reads of any item", "shop-reads", ours, bare),
+  ...(baseVersion ? [rateRow("reads-base", "reads of any item", "shop-reads", ours, baseVersion)] : []),
   rateRow("in-batches", "orders in batches of 1,000", "bulk-batches", ours, sqlite),
   rateRow("traced", "checkouts, 1 % traced", "traced-holds", shopSystems.traced, shopSystems.closed),
   rateRow("etcd", "orders, log on etcd", "shop-orders", onEtcd, ours),

@@ -146,7 +146,7 @@ const checkoutLoad = hotItemHoldLoad(64);
 const tracedCheckoutLoad = hotItemHoldLoad(64, { sendsTraceparent: true });
 
 const systemsWithAndWithoutCache = namesOf(shopSystems.ours, shopSystems.noCache);
-const readBenchmarkSystems = namesOf(shopSystems.ours, bareServer);
+const readBenchmarkSystems = namesOf(...replicatedBazaars, bareServer);
 
 export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
@@ -226,9 +226,12 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
   {
     name: "cache",
     title: "What the cache gains and costs",
-    systems: [shopSystems.ours, shopSystems.noCache, bareServer],
+    systems: [...replicatedBazaars, shopSystems.noCache, bareServer],
     works: [
-      { ...warmUpWorkload(1, shopOrderLoad(64)), systems: systemsWithAndWithoutCache },
+      {
+        ...warmUpWorkload(1, shopOrderLoad(64)),
+        systems: namesOf(...replicatedBazaars, shopSystems.noCache),
+      },
       { ...warmUpWorkload(2, shopReadLoad(64)), systems: readBenchmarkSystems },
       {
         name: "shop-reads",
