@@ -522,7 +522,11 @@ export type ToProcess =
    * sent only if `requests` is true as well.
    */
   | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
-  | { readonly kind: "stop" };
+  /**
+   * `isFinal` means that no restart follows, because the whole market stops or the process is no longer a member.
+   * Otherwise a leader first hands over its leadership.
+   */
+  | { readonly kind: "stop"; readonly isFinal?: true };
 
 /**
  * The services that a replica, catalog or front-end gets from the process that runs it

@@ -384,7 +384,7 @@ export class SupervisedProcess {
     // Resume the process first, because a paused one could not receive the stop message. A running process ignores
     // SIGCONT.
     child.kill("SIGCONT");
-    this.#send({ kind: "stop" });
+    this.#send({ kind: "stop", isFinal: true });
     const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
     await this.#exitPromise?.promise;
     clearTimeout(timer);
