@@ -1,4 +1,4 @@
-/** Takes the client, the example shop and the manual's payout program of an earlier release from git's history. */
+/** Takes the program, the example shop and the manual's payout program of an earlier release from git's history. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,7 +6,12 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 
-export const releaseCommits = { "0.6": "e55185d0", "0.7": "68319336", "0.8": "b680c0e6" } as const;
+export const releaseCommits = {
+  "0.6": "e55185d0",
+  "0.7": "68319336",
+  "0.8": "b680c0e6",
+  "0.9": "be382c5f",
+} as const;
 type Release = keyof typeof releaseCommits;
 const root = join(import.meta.dirname, "../..");
 
@@ -17,12 +22,15 @@ export const needsRelease = (release: Release): { readonly skip: string | false 
     `git does not have the commit ${releaseCommits[release]}`,
 });
 
+const shopPaths = ["examples/drop", "src/client", "src/lib", "docs/pay*.md", "package.json", "tsconfig.json"];
+/** What the command `bazaar` needs besides. */
+export const programPaths = [...shopPaths, "bin", "src", "published"];
+
 /** Returns the root of the files, which are deleted after the test. */
-export function checkOutRelease(t: TestContext, release: Release): URL {
+export function checkOutRelease(t: TestContext, release: Release, paths = shopPaths): URL {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-release-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const archive = join(directory, "release.tar");
-  const paths = ["examples/drop", "src/client", "src/lib", "docs/pay*.md", "package.json", "tsconfig.json"];
   execFileSync("git", ["archive", "--output", archive, releaseCommits[release], ...paths], { cwd: root });
   execFileSync("tar", ["-xf", archive, "-C", directory]);
   symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
