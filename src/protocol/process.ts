@@ -522,11 +522,8 @@ export type ToProcess =
    * sent only if `requests` is true as well.
    */
   | { readonly kind: "watch"; readonly on: boolean; readonly requests?: boolean }
-  /**
-   * `isFinal` means that no restart follows, because the whole market stops or the process is no longer a member.
-   * Otherwise a leader first hands over its leadership.
-   */
-  | { readonly kind: "stop"; readonly isFinal?: true };
+  /** A leader first hands over its leadership, unless the whole market is stopping. */
+  | { readonly kind: "stop"; readonly isMarketStopping?: boolean };
 
 /**
  * The services that a replica, catalog or front-end gets from the process that runs it

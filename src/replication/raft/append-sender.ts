@@ -30,8 +30,8 @@ function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: read
     base: raft.log.base.index,
     round,
     caughtUpIncarnation: progress.match >= progress.catchUpIndex ? incarnation : 0,
-    // A silent follower may have restarted with an older program, which cannot read a roster. It must still receive the
-    // entry that adopts the newer rules, because there it stops and tells the operator why.
+    // A silent follower may have restarted with an older program, which cannot read a roster. If it lacks only recent
+    // entries, it then still gets the one that adopts the newer rules, where it stops and tells the operator why.
     roster: isResponsive(progress, raft.now) ? roster : unknownRoster,
   });
   const last = entries.at(-1);

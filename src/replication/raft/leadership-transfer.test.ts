@@ -58,6 +58,18 @@ test("a busy leader that cannot serve, or is told to stop, transfers at once", (
   }
 });
 
+test("a stopping leader chooses the follower with the most entries, even if another has a higher id", () => {
+  const replica = leader();
+  replica.propose();
+  acknowledge(replica, 2);
+  replica.takeEffects();
+  replica.input({ kind: "stopping" });
+  assert.deepEqual(
+    replica.takeSentMessages("timeout-now").map(({ to }) => to),
+    [2],
+  );
+});
+
 test("a stopping leader is needed until it has written its vote and has heard from its successor", () => {
   const replica = leader();
   replica.input({ kind: "stopping" });

@@ -14,7 +14,7 @@ import type { ReplicaId } from "../../lib/units.ts";
 import { progressOf, replicateToAll } from "./append-sender.ts";
 import { isDiskHung } from "./disk-health.ts";
 import { longestLeaseMs } from "./lease-times.ts";
-import { allLeasesExpired } from "./leases.ts";
+import { allLeasesEnded } from "./leases.ts";
 import { voterCount } from "./membership.ts";
 import { isHardStateDurable } from "./persistence.ts";
 import { countsTowardMajority, isResponsive } from "./progress.ts";
@@ -101,7 +101,7 @@ export function postponeTransfer({ leaderState, now }: Raft, forMs: number): voi
 /** Starts a requested leadership transfer to a voter that is caught up and able to serve clients, if there is one. */
 export function transferLeadership(raft: Raft, leaderState: LeaderState): void {
   if (leaderState.transfer !== undefined || raft.commit < leaderState.termStartIndex) return;
-  const target = findCaughtUpVoter(raft, leaderState);
+  const target = findCaughtUpVoter(leaderState);
   if (target !== undefined) beginTransfer(raft, leaderState, target);
 }
 
@@ -157,21 +157,23 @@ function isFollowerSlow(raft: Raft, { progress }: LeaderState, peer: ReplicaId):
 
 /**
  * Chooses the successor of a leader that cannot serve clients, because its state machine is incomplete, its disk is
- * full, or it is about to stop. Any caught-up voter will do, even one that has only just caught up. If most replicas' disks are full, a
- * successor could not commit anything either. The leader then stays, so that it can at least answer reads.
+ * full, or it is about to stop. Any caught-up voter will do, even one that has only just caught up. If most replicas'
+ * disks are full, a successor could not commit anything either. The leader then stays, so that it can at least answer
+ * reads.
  */
 function targetForUnfitLeader(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
   if (raft.now < leaderState.nextForcedTransferAt || (raft.stateMachineReady && !majorityHasDiskSpace(raft)))
     return undefined;
-  return findCaughtUpVoter(raft, leaderState);
+  return findCaughtUpVoter(leaderState);
 }
 
-/** Returns the voter with the highest id that is caught up and able to serve clients. */
-function findCaughtUpVoter(raft: Raft, leaderState: LeaderState): ReplicaId | undefined {
-  return peerIds(raft).findLast((peer) => {
-    const progress = leaderState.progress.get(peer);
-    return progress?.voter === true && progress.caughtUpSince !== undefined;
-  });
+/**
+ * Returns a voter that is caught up and able to serve clients. Orders wait while the target gets its missing entries,
+ * so this is the voter with the most entries, and among those the one with the highest id.
+ */
+function findCaughtUpVoter({ progress }: LeaderState): ReplicaId | undefined {
+  const ready = [...progress].filter(([, { voter, caughtUpSince }]) => voter && caughtUpSince !== undefined);
+  return ready.sort(([a, ofA], [b, ofB]) => ofB.match - ofA.match || b - a)[0]?.[0];
 }
 
 /**
@@ -213,7 +215,7 @@ export function advanceTransfer(raft: Raft, leaderState: LeaderState): void {
     // Normally the leader waits for its cache leases to expire, and says so in its vote, so that its successor need not
     // wait (leases.ts). With a hung disk, that vote would come too late. So skip the wait here; the successor will wait
     // instead.
-    if (!isDiskHung(raft) && !allLeasesExpired(raft, leaderState)) return;
+    if (!isDiskHung(raft) && !allLeasesEnded(raft, leaderState)) return;
     transfer.stage = "catching-up";
     transfer.deadline = raft.now + targetElectionTimeoutMs;
     raft.effects.push({ kind: "leadership" });

@@ -43,8 +43,8 @@ export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex
   return logIndex(limit);
 }
 
-/** Whether all leases that this leader or any leader before it granted have expired. */
-export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean {
+/** Whether all leases that this leader or any leader before it granted have expired or were given up. */
+export function allLeasesEnded(raft: Raft, leaderState: LeaderState): boolean {
   if (awaitsFormerLeases(raft, leaderState)) return false;
   for (const lease of leaderState.leases.values()) if (lease.expiresAt > raft.now) return false;
   return true;
@@ -56,7 +56,7 @@ export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean 
  */
 export function hasDrainedLeases(raft: Raft, candidacy: Term): boolean {
   const { leaderState } = raft;
-  return leaderState !== undefined && raft.term + 1 === candidacy && allLeasesExpired(raft, leaderState);
+  return leaderState !== undefined && raft.term + 1 === candidacy && allLeasesEnded(raft, leaderState);
 }
 
 /**

@@ -8,7 +8,7 @@
 
 import { commitTo } from "./commit.ts";
 import { recordLeaderContact } from "./election.ts";
-import { allLeasesExpired } from "./leases.ts";
+import { allLeasesEnded } from "./leases.ts";
 import type { Quiesce } from "./message.ts";
 import { isResponsive } from "./progress.ts";
 import { canServe, envelope, type LeaderState, type Raft, send } from "./raft.ts";
@@ -20,7 +20,7 @@ function isIdle(raft: Raft, leaderState: LeaderState): boolean {
     log: { lastIndex },
   } = raft;
   if (raft.commit < lastIndex || raft.durable < lastIndex || !canServe(raft)) return false;
-  if (leaderState.transfer !== undefined || !allLeasesExpired(raft, leaderState)) return false;
+  if (leaderState.transfer !== undefined || !allLeasesEnded(raft, leaderState)) return false;
   if (now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs / 2) return false;
   return [...leaderState.progress.values()].every(
     (progress) =>

@@ -123,7 +123,7 @@ export interface LeaderState {
    * that lease expires.
    */
   readonly formerHolders: Map<FrontendId, number>;
-  /** The front-ends that have asked for a lease. Every round from `sinceRound` on names one, until the time `until`. */
+  /** The front-ends that have asked for a lease. Each is on the roster from round `sinceRound` until the time `until`. */
   readonly enrolled: Map<FrontendId, { readonly sinceRound: number; readonly until: number }>;
   /** The roster of the current heartbeat round (lease-roster.ts). */
   roster: Roster;

@@ -61,7 +61,7 @@ export class Lease {
   /** The recent lease requests sent to the current leader, keyed by request number. */
   readonly #sentRequests = new Map<number, SentRequest>();
   #stopped = false;
-  /** The newest term to whose leader this front-end has surrendered. That leader ignores leases of earlier terms. */
+  /** The newest term to whose leader this front-end has surrendered. Grants of earlier terms are refused. */
   #minTerm = 0;
 
   /** Whether the lease is valid at this time, so that cached replies may be used. */

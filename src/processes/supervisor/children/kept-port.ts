@@ -31,13 +31,13 @@ export class KeptPort {
     this.#socket = socket;
   }
 
-  /** Notes that no front-end accepts connections any more. Further calls before `handOver` do not extend the time. */
+  /** Notes that no front-end accepts connections any more. Further calls before `lend` do not extend the time. */
   noteUnattended(): void {
     if (this.isOpen) this.#closeTimer ??= setTimeout(() => this.close(), unattendedMsMax).unref();
   }
 
   /** Returns the socket for a run that will accept on it at once, or `undefined` if the port was closed meanwhile. */
-  handOver(): ListeningSocket | undefined {
+  lend(): ListeningSocket | undefined {
     this.#cancelCloseTimer();
     return this.#socket;
   }

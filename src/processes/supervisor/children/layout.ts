@@ -322,13 +322,16 @@ export function buildProcessConfigs(
     ...frontends.map((service): ProcessConfig => {
       const { id, name } = service;
       const reached = { orders, catalogs, listen: listen(service) };
+      // With several hosts, a refused connection is better, because the load balancer then tries another host at once.
+      const sharesPort =
+        frontends.length === 1 && options.startInline === undefined && options.outside === undefined;
       const served = { market, cache, guardsSells, allowedOrigins, keepAliveMs, hasAccessLog, secret };
       return {
         ...settings,
         ...{ role: "frontend" as const, name, id, cluster, ...reached, ...served, ...start },
         ...(options.runSettings.logsCustomers && { logsCustomers: true }),
         ...(options.runSettings.exportsTraces && { exportsTraces: true }),
-        ...(frontends.length === 1 && options.startInline === undefined && { sharesPort: true }),
+        ...(sharesPort && { sharesPort }),
         ...(localToken !== undefined && { localToken }),
         ...(plainAddress !== undefined && { tls: { plainPort: plainAddress.port } }),
         ...(dialect !== undefined && { dialect }),

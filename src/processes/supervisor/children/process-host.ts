@@ -279,7 +279,7 @@ export class SupervisedProcessHost implements ProcessHost {
         this.tracesRequests = message.requests === true;
         return;
       case "stop":
-        void this.#stop(message.isFinal);
+        void this.#stop(message.isMarketStopping);
         return;
       default:
         // Ignore unknown kinds of message, which a newer version of the supervisor may send.
@@ -339,7 +339,7 @@ export class SupervisedProcessHost implements ProcessHost {
     this.#send({ kind: "digest", ticket, ...(digest && { digest }) });
   }
 
-  async #stop(isFinal = false): Promise<void> {
+  async #stop(isMarketStopping = false): Promise<void> {
     const again = this.#stopping;
     this.#stopping = true;
     // A process that is still starting can exit at once: it has accepted no request, and its files are always
@@ -347,7 +347,7 @@ export class SupervisedProcessHost implements ProcessHost {
     if (this.#runningRole === undefined) return this.#channel.exit(0);
     if (again) return;
     try {
-      if (!isFinal) await this.#runningRole.handOver?.();
+      if (!isMarketStopping) await this.#runningRole.handOver?.();
       await this.#runningRole.stop();
     } catch (error) {
       this.fatal(error);

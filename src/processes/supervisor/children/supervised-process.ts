@@ -376,15 +376,18 @@ export class SupervisedProcess {
     this.#keptPort.close();
   }
 
-  /** Ask the process to stop, and kill it if it does not within `withinMs`. Resolves when it has exited. */
-  async stop(withinMs = stopTimeoutMs): Promise<void> {
+  /**
+   * Asks the process to stop, and kills it if it does not within `withinMs`. Resolves when it has exited. A leader first
+   * hands over its leadership, unless the whole market is stopping.
+   */
+  async stop(withinMs = stopTimeoutMs, isMarketStopping = false): Promise<void> {
     this.disableRestart();
     const child = this.#child;
     if (child === undefined) return;
     // Resume the process first, because a paused one could not receive the stop message. A running process ignores
     // SIGCONT.
     child.kill("SIGCONT");
-    this.#send({ kind: "stop", isFinal: true });
+    this.#send({ kind: "stop", isMarketStopping });
     const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
     await this.#exitPromise?.promise;
     clearTimeout(timer);
@@ -432,7 +435,7 @@ export class SupervisedProcess {
         this.#keepPort(child, handle as ListeningSocket | undefined);
         return;
       case "ask-port":
-        this.#send({ kind: "port" }, this.#keptPort.handOver());
+        this.#send({ kind: "port" }, this.#keptPort.lend());
         return;
       case "taken":
         this.connections.recordAcknowledgement();

@@ -348,7 +348,7 @@ export class Supervisor {
   }
 
   async #stopOrWarn(process: SupervisedProcess, withinMs: number): Promise<void> {
-    if ((await within(withinMs + killTimeoutMs, process.stop(withinMs))) !== "late") return;
+    if ((await within(withinMs + killTimeoutMs, process.stop(withinMs, true))) !== "late") return;
     const message = `was killed but has not exited (pid ${process.pid}): it waits for a disk that does not respond`;
     this.emit(process.plan.name, { kind: "warning", message });
   }
