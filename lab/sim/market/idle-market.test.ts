@@ -116,6 +116,23 @@ for (const fault of leaderFaults)
     }
   });
 
+test("a killed leader is replaced without waiting for a redial, an election timeout or a lease", async () => {
+  for (const seed of seeds)
+    await withMarket(seed, { cache: 64 }, async ({ cluster, wait, send }) => {
+      for (const { disk } of cluster.replicas)
+        Object.assign(disk.times.latency, { syncMs: 0.5, stallChance: 0 });
+      await send("GET", "/stocks/Lamp");
+      await wait(500);
+      assert.equal((await send("GET", "/stocks/Lamp")).cache, "hit", "the front-end holds a lease");
+      cluster.kill((cluster.replicas.find(({ leads }) => leads) ?? assert.fail("no leader")).machine);
+      await wait(9);
+      const states = cluster.replicas.map(({ process }) => process.running?.status().state);
+      assert.ok(states.includes("leader") || states.includes("candidate"), `seed ${seed}: ${states}`);
+      const { ms } = await send("POST", "/orders", lampOrder);
+      assert.ok(ms < 50, `seed ${seed}: ${ms} ms`);
+    });
+});
+
 test("a hung leader is replaced even while the market receives no requests", async () => {
   for (const seed of seeds)
     assert.ok((await measureFailover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
