@@ -7,6 +7,7 @@ import { hasMailOrderShop } from "../features/fulfillments/simulation.ts";
 import { sellsScarceGoods } from "../features/waiting-room/simulation.ts";
 import { hasWebhooks, webhookSeed } from "../features/webhooks/seeds.ts";
 import { hasArchive } from "./market/disposable-hosts.ts";
+import { hasFailoverTheme } from "./market/fault-profiles.ts";
 import { hasStaleCacheScenario } from "./market/overtaken-orders.ts";
 import { applyMutant, type Mutant, mutantEdits } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
@@ -46,6 +47,7 @@ function* tasksForMutant({ from, seeds, seconds }: HuntOptions, mutant: string |
     needsArchive,
     needsScarceGoods,
     needsOvertakenOrders,
+    needsFailovers,
     needsShipping,
     needsWebhooks,
   }: Partial<Mutant> = mutant === undefined ? {} : mutantNamed(mutant);
@@ -53,6 +55,7 @@ function* tasksForMutant({ from, seeds, seconds }: HuntOptions, mutant: string |
   for (let seed = from; seed < from + seeds; seed++) {
     if (needsArchive && !hasArchive(seed)) continue;
     if (needsWebhooks && !hasWebhooks(seed)) continue;
+    if (needsFailovers && !hasFailoverTheme(seed)) continue;
     if (needsShipping && !hasMailOrderShop(seed)) continue;
     if (
       (!needsScarceGoods || sellsScarceGoods(seed)) &&

@@ -98,6 +98,24 @@ function withStaticImports(file: string, text: string): string {
   return imports.join("") + body;
 }
 
+/** The production files in which a process announces or adopts a version of the rules. */
+const filesWithKnownRules: ReadonlySet<string> = new Set([
+  "processes/catalog/feed-client.ts",
+  "processes/frontend/backends/replicas.ts",
+  "processes/replica/change-feed.ts",
+  "processes/replica/main.ts",
+  "processes/replica/rules-upgrade.ts",
+]);
+
+/** Rewrites the constant `latestRules` as a call, so that a process can act as an older release (known-rules.ts). */
+function withKnownRules(file: string, text: string): string {
+  if (!filesWithKnownRules.has(file)) return text;
+  const [before = "", after] = text.split(/import \{ latestRules \} from "[^"]+";/);
+  if (after === undefined) throw new Error(`${file} must import latestRules on a line of its own`);
+  const body = after.replace(/\blatestRules\b/g, "latestRules()");
+  return `${before}import { latestRules } from "${replacementUrl("known-rules.ts")}";${body}`;
+}
+
 /**
  * Rewrites a production file's source to import the simulated timers and clocks in place of the globals. The import
  * goes on the first line, so that line numbers do not change.
@@ -111,7 +129,7 @@ export function withSimulatedClock(file: string, text: string): string {
     const used = new RegExp(String.raw`\b${name}\b`).test(text);
     return used && !new RegExp(String.raw`import \{[^}]*\b${name}\b(?! as )`).test(text);
   });
-  const body = withStaticImports(file, text);
+  const body = withStaticImports(file, withKnownRules(file, text));
   return taken.length === 0
     ? body
     : `import { ${taken.join(", ")} } from "${replacementUrl("clock.ts")}"; ${body}`;

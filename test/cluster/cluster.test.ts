@@ -59,6 +59,7 @@ const expectedViolations = {
   "slow clocks": /holder/,
   "ends with its connection": /holder/,
   "does not wait": /holder/,
+  "returns after its surrender": /holder/,
   "starts as if new": /believes|lacks|promised|voted for|both led|committed|delivered/,
 } as const satisfies Partial<Record<BrokenRule, RegExp>>;
 

@@ -9,7 +9,7 @@ import { Channel, Network } from "../../lab/sim/machines/network.ts";
 import { Schedule } from "../../lab/sim/machines/schedule.ts";
 import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { type ReplicaId, replicaId } from "../../src/lib/units.ts";
-import type { Effect } from "../../src/replication/raft/effect.ts";
+import type { Effect, Input } from "../../src/replication/raft/effect.ts";
 import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
 import { bootstrapMembership } from "../../src/replication/raft/membership.ts";
 import type { Message } from "../../src/replication/raft/message.ts";
@@ -53,6 +53,8 @@ export class LogCluster implements SimulatedSystem {
   readonly compaction: { readonly chance: number; readonly kept: number };
   /** The maximum time that copying a snapshot to another replica takes. */
   readonly snapshotCopyMsMax: number;
+  /** The time from which the replicas may send rosters, or `undefined` if they never do. */
+  readonly rostersFromMs: number | undefined;
   /** The channels from each replica to each other one. */
   readonly #channels: readonly (readonly Channel[])[];
   #lastSessionNumber = 0;
@@ -60,8 +62,9 @@ export class LogCluster implements SimulatedSystem {
   losses: LossProfile = { cut: 0, loss: 0 };
   /**
    * Hooks for fault injection. `onEffect` is called for each effect that the Raft core outputs. `onInstalled` is called
-   * after a snapshot is installed, before the Raft core learns of it.
+   * after a snapshot is installed, before the Raft core learns of it. `onStep` is called after each step of the core.
    */
+  onStep: (replica: SimReplica, input: Input) => void = () => {};
   onEffect: (replica: SimReplica, effect: Effect) => void = () => {};
   onInstalled: (replica: SimReplica) => void = () => {};
 
@@ -79,6 +82,7 @@ export class LogCluster implements SimulatedSystem {
     this.leaseMs = schedule.pick([0, leaseTimes.leaseMs]);
     this.compaction = { chance: schedule.pick([0, 0, 0.02, 0.3]), kept: schedule.pick([0, 0, 5, 50]) };
     this.snapshotCopyMsMax = schedule.pick([10, 200, 1_000, 4_000]);
+    this.rostersFromMs = schedule.pick([0, 0, 0, 0, 1_000, 3_000, undefined]);
     const syncMs = schedule.pick([0.25, 2.5, 10]);
     // Keep the differences between clock rates within what leases tolerate. Either all clocks deviate by up to 4.5 %,
     // or only the lease holders' clocks deviate, by up to 8 %.
@@ -104,7 +108,7 @@ export class LogCluster implements SimulatedSystem {
     return this.replicas.find(({ leads }) => leads);
   }
 
-  /** Returns a new, unique number for a lease session. */
+  /** Returns a new, unique number for a lease session or for a run of a holder. */
   newSession(): number {
     return ++this.#lastSessionNumber;
   }

@@ -5,6 +5,7 @@
 
 import { repeatedlyHangMinorityOfDisks } from "../../lab/sim/faults/common-faults.ts";
 import { Coverage } from "../../lab/sim/world/coverage.ts";
+import { FailoverObserver } from "../../lab/sim/world/failover-observer.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { Clients } from "./clients.ts";
@@ -52,6 +53,11 @@ export function runHistory(options: HistoryOptions): HistoryResult {
   const clients = new Clients(cluster, createIndependentRandom(seed, 0x72_6561)() < 0.2);
   const operator = new Operator(cluster, changes.everyMs);
   const logFaults = new LogFaults(cluster);
+  const failoverObserver = new FailoverObserver(schedule, coverage);
+  cluster.onStep = ({ machine, running }, input) => {
+    failoverObserver.onStep(running, input);
+    logFaults.failovers.onStep(machine, running, input);
+  };
   for (const machine of machines) cluster.start(machine);
   clients.start();
   operator.start();
@@ -66,7 +72,7 @@ export function runHistory(options: HistoryOptions): HistoryResult {
   if (!faults) checkFaultFreeRun(cluster);
   schedule.trace(() => "== the faults end");
   operator.stop();
-  logFaults.nemesis.end();
+  logFaults.end();
   reachAgreement(cluster, clients);
   return { hash: schedule.hash >>> 0, steps: schedule.steps, committed: invariants.committedMax };
 }

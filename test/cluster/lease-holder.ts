@@ -2,10 +2,11 @@
  * A simulated lease holder: a client outside the Raft group that caches what it reads, as a front-end does. It requests
  * a lease from the replica that it believes to be the leader. It counts the lease's duration from when it *sent* the
  * request, on a clock that runs slightly fast or slow. It acknowledges invalidations, and answers from its cache only
- * while its lease lasts.
+ * while its lease lasts. It surrenders its lease to a new leader that asks for that.
  */
 import { Machine } from "../../lab/sim/machines/machine.ts";
 import { assert, present } from "../../src/lib/assert.ts";
+import { type FrontendId, frontendId, type Term } from "../../src/lib/units.ts";
 import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
 import type { LogCluster } from "./cluster.ts";
 import { LeaseSession } from "./lease-session.ts";
@@ -14,10 +15,17 @@ import { LeaseSession } from "./lease-session.ts";
 const rememberedRequestsMax = 64;
 /** If a replica has granted no lease for this long, the holder stops assuming that it is the leader, and reconnects. */
 const leaderSilenceMsMax = 150;
+/** The share of a holder's runs in which it never surrenders, like a front-end of release 0.9. */
+const oldRunShare = 0.1;
 
 export class SimLeaseHolder {
   readonly machine: Machine;
+  /** Identifies the current run of this holder in rosters. */
+  frontend: FrontendId = frontendId(0);
   readonly #cluster: LogCluster;
+  #surrenders = true;
+  /** The newest term to whose leader this run has surrendered. */
+  #minTerm = 0;
   /** The lease session in which renewals are currently requested from the presumed leader. */
   #requestedSession: LeaseSession | undefined;
   /**
@@ -46,6 +54,9 @@ export class SimLeaseHolder {
 
   start(): void {
     this.machine.startProcess();
+    this.frontend = frontendId(this.#cluster.newSession());
+    this.#surrenders = !this.#cluster.schedule.chance(oldRunShare);
+    this.#minTerm = 0;
     this.#scheduleRequest();
   }
 
@@ -56,10 +67,21 @@ export class SimLeaseHolder {
     this.#requestedSession = undefined;
   }
 
-  /** Resets the holder's connections to the replicas. */
-  disconnect(): void {
-    this.#liveSession?.close();
-    this.#requestedSession?.close();
+  /** Resets the holder's connections to the replica on the machine `from`, or to all replicas. */
+  disconnect(from?: Machine): void {
+    for (const session of [this.#liveSession, this.#requestedSession])
+      if (from === undefined || session?.replica.machine === from) session?.close();
+  }
+
+  onSurrenderRequested(session: LeaseSession, term: Term): void {
+    if (session.frontend !== this.frontend || !this.#surrenders) return;
+    if (this.#cluster.broken !== "returns after its surrender") this.#minTerm = Math.max(this.#minTerm, term);
+    const live = this.#liveSession;
+    if (live !== undefined && live.term < term) {
+      this.onSessionEnded(live);
+      live.sendToLeader((server) => server.endSession(live));
+    }
+    session.sendToLeader((server) => server.onSurrendered(session, term));
   }
 
   onLeaseGranted(
@@ -72,6 +94,11 @@ export class SimLeaseHolder {
     const { schedule, invariants, coverage, broken } = this.#cluster;
     const sentAt = session.sentAtByRequest.get(request);
     if (session !== this.#requestedSession || sentAt === undefined) return;
+    if (session.term < this.#minTerm) {
+      coverage.reached("a holder refused a lease of a term that it had surrendered");
+      this.onSessionEnded(session);
+      return;
+    }
     this.#lastGrantAt = clock;
     session.acknowledgedIndex = Math.max(session.acknowledgedIndex, start ?? 0);
     const from = broken === "counts from the answer" ? clock : sentAt;

@@ -1,9 +1,10 @@
 /**
  * A minimal version of the leader's side of leases, for the simulation. For each new log entry, it sends an
  * invalidation to every lease session. It never ends a session on its own: either the holder confirms that it has
- * stopped answering from its cache, or the lease must expire.
+ * stopped answering from its cache, or the lease must expire. A new leader asks the holders to surrender.
  */
-import { frontendId, logIndex } from "../../src/lib/units.ts";
+import { logIndex, type Term } from "../../src/lib/units.ts";
+import { awaitsSurrender } from "../../src/replication/raft/lease-roster.ts";
 import type { LeaseSession } from "./lease-session.ts";
 import type { SimReplica } from "./replica.ts";
 
@@ -30,21 +31,22 @@ export class LeaseServer {
   renew(session: LeaseSession, request: number): void {
     const isFresh = !session.wasGranted;
     const remainingMs =
-      isFresh || this.#sessions.has(session) ? this.#requestLeaseFromCore(session.id, isFresh) : undefined;
+      isFresh || this.#sessions.has(session) ? this.#requestLeaseFromCore(session, isFresh) : undefined;
     if (remainingMs === undefined) {
       this.#sessions.delete(session);
       if (!isFresh) session.sendToHolder((holder) => holder.onSessionEnded(session));
       return;
     }
     session.wasGranted = true;
+    session.term = this.#replica.running.term;
     this.#sessions.add(session);
     const start = isFresh ? this.#replica.running.log.lastIndex : undefined;
     session.sendToHolder((holder) => holder.onLeaseGranted(session, request, remainingMs, start));
   }
 
-  #requestLeaseFromCore(holder: number, fresh: boolean): number | undefined {
+  #requestLeaseFromCore({ id: holder, frontend }: LeaseSession, fresh: boolean): number | undefined {
     this.#grantedLeaseMs = undefined;
-    this.#replica.step({ kind: "lease", holder, fresh, frontend: frontendId(holder) });
+    this.#replica.step({ kind: "lease", holder, fresh, frontend });
     return this.#grantedLeaseMs;
   }
 
@@ -67,6 +69,18 @@ export class LeaseServer {
     this.#lastAppendedIndex = index;
     for (const session of this.#sessions)
       session.sendToHolder((holder) => holder.onInvalidation(session, index, before));
+  }
+
+  /** Asks the session's holder to surrender, if this replica leads and waits for it. */
+  requestSurrender(session: LeaseSession): void {
+    const { running } = this.#replica;
+    const { term } = running;
+    if (awaitsSurrender(running, session.frontend))
+      session.sendToHolder((holder) => holder.onSurrenderRequested(session, term));
+  }
+
+  onSurrendered({ frontend }: LeaseSession, term: Term): void {
+    this.#replica.step({ kind: "lease-surrendered", frontend, term });
   }
 
   recallAllLeases(): void {

@@ -4,6 +4,7 @@
  * connection is reset, or either side crashes.
  */
 import { Channel } from "../../lab/sim/machines/network.ts";
+import type { FrontendId } from "../../src/lib/units.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimLeaseHolder } from "./lease-holder.ts";
 import type { LeaseServer } from "./lease-server.ts";
@@ -13,7 +14,11 @@ export class LeaseSession {
   /** The id by which the Raft core knows the holder. It is never reused. */
   readonly id: number;
   readonly holder: SimLeaseHolder;
+  /** The run of the holder that opened this session. */
+  readonly frontend: FrontendId;
   readonly replica: SimReplica;
+  /** The term in which the lease was granted. */
+  term = 0;
   /** Whether the leader has ever granted this session a lease. */
   wasGranted = false;
   /** The last log index that the holder has acknowledged. Its cache contains no state older than that entry. */
@@ -36,6 +41,7 @@ export class LeaseSession {
     this.id = id;
     this.#cluster = cluster;
     this.holder = holder;
+    this.frontend = holder.frontend;
     this.replica = replica;
     this.#incarnation = replica.incarnation;
     this.#toLeader = new Channel(holder.machine, replica.machine);

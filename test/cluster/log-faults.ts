@@ -1,19 +1,26 @@
 /**
- * Injects faults into the simulated Raft group: the common faults (lab/sim/faults/common-faults.ts), data loss in
+ * Injects faults into the simulated Raft group: the common faults and the failovers of lab/sim/faults, data loss in
  * crashes, and faults timed for the moments where they do the most harm. Each run enables a random subset of the kinds
  * of fault, because a run with one or two kinds explores their effects more deeply than one with a little of everything
  * (swarm testing).
  */
 import { commonFaults } from "../../lab/sim/faults/common-faults.ts";
+import { FailoverFaults } from "../../lab/sim/faults/failover-faults.ts";
 import { type Fault, Nemesis } from "../../lab/sim/faults/nemesis.ts";
+import type { Machine } from "../../lab/sim/machines/machine.ts";
 import type { Effect } from "../../src/replication/raft/effect.ts";
+import { isHandingOver } from "../../src/replication/raft/leadership-transfer.ts";
 import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { LossProfile } from "./crash-losses.ts";
 import type { SimReplica } from "./replica.ts";
 
+/** The share of runs with lease holders whose only faults are failovers. */
+const failoverShare = 0.3;
+
 export class LogFaults {
   readonly nemesis: Nemesis;
+  readonly failovers: FailoverFaults;
   readonly #cluster: LogCluster;
   /** Whether this run injects faults only into lease holders, and none into the replicas or the links between them. */
   readonly targetsOnlyHolders: boolean;
@@ -21,21 +28,35 @@ export class LogFaults {
   readonly #timedFaultChance: number;
   readonly #lossProfile: LossProfile;
   #hasDisturbedTransfer = false;
+  /** The machines whose replica was told to stop, each with the generation of that process. */
+  readonly #stopping = new Map<Machine, number>();
 
   constructor(cluster: LogCluster) {
     const { schedule, holders } = cluster;
     this.#cluster = cluster;
+    this.failovers = new FailoverFaults(cluster, {
+      holders: holders.map(({ machine }) => machine),
+      resetConnections: (at, peer) => this.#resetConnections(at, peer),
+      stopGracefully: this.#stopGracefully,
+    });
+    const failovers = [...Object.values(this.failovers.kinds), this.#stopGracefully];
     const kinds: readonly Fault[] = [
       ...Object.values(commonFaults),
+      this.failovers.kinds["reset leader's connections"],
+      this.failovers.kinds["depose successors"],
+      this.#stopGracefully,
       this.#isolateLeaderAndLoseStore,
       this.#disconnectHolder,
     ];
     const share = schedule.pick([0.25, 0.5, 1]);
-    const drawn = kinds.filter(() => schedule.chance(share));
+    const hasOnlyFailovers = schedule.chance(failoverShare) && holders.length > 0;
+    const drawn = hasOnlyFailovers ? failovers : kinds.filter(() => schedule.chance(share));
     this.targetsOnlyHolders = schedule.chance(0.1) && holders.length > 0;
-    this.#timedFaultChance = this.targetsOnlyHolders ? 0 : schedule.pick([0, 0.05, 0.3]);
+    this.#timedFaultChance = this.targetsOnlyHolders || hasOnlyFailovers ? 0 : schedule.pick([0, 0.05, 0.3]);
     this.#lossProfile = { cut: schedule.pick([0, 0.3, 0.9]), loss: schedule.pick([0, 0.1, 0.4]) };
-    const profile = { everyMs: schedule.pick([60, 200, 500, 1_500]), duration: 0.3, all: 0.3 };
+    // Failovers leave the group time to settle, because it waits for unknown holders after most other disturbances.
+    const everyMs = schedule.pick(hasOnlyFailovers ? [300, 600] : [60, 200, 500, 1_500]);
+    const profile = { everyMs, duration: 0.3, all: 0.3 };
     this.nemesis = new Nemesis(
       cluster,
       this.targetsOnlyHolders
@@ -58,6 +79,40 @@ export class LogFaults {
     };
     this.nemesis.start();
   }
+
+  /** Ends all faults. A replica that is still stopping ends now, so that it cannot disturb the recovery later. */
+  end(): void {
+    for (const [machine, generation] of this.#stopping)
+      if (machine.generation === generation) this.#cluster.kill(machine);
+    this.nemesis.end();
+  }
+
+  /** A replica takes a closed connection as a hint that its peer is gone. */
+  #resetConnections(at: Machine, peer: Machine): void {
+    const { replicas, holders, schedule } = this.#cluster;
+    holders.find(({ machine }) => machine === at)?.disconnect(peer);
+    const [replica, gone] = [at, peer].map((one) => replicas.find(({ machine }) => machine === one));
+    if (replica === undefined || gone === undefined) return;
+    schedule.after(schedule.random() * 5, () => replica.handle({ kind: "peer-gone", peer: gone.id }));
+  }
+
+  /** A fault that tells a replica to stop, and ends its process once it has handed over, or has run out of time. */
+  readonly #stopGracefully: Fault = (nemesis, target) => {
+    const { replicas, leader, schedule } = this.#cluster;
+    const replica = replicas.find(({ machine }) => machine === target) ?? leader;
+    if (replica === undefined || !replica.machine.isRunning) return;
+    const { machine } = replica;
+    const { generation } = machine;
+    const deadline = schedule.now + raftTimes.handOverMs;
+    this.#stopping.set(machine, generation);
+    replica.handle({ kind: "stopping" });
+    const endIfDone = (): void => {
+      if (machine.generation !== generation) return;
+      if (schedule.now < deadline && isHandingOver(replica.running)) nemesis.later(5, endIfDone);
+      else nemesis.kill(machine);
+    };
+    nemesis.later(0, endIfDone);
+  };
 
   /**
    * A fault that isolates the leader, so that it appends entries that nobody else has, and then destroys its state

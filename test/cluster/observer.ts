@@ -109,7 +109,7 @@ export class CoverageObserver {
       this.#transferTerm = raft.term;
     const leads = raft.role === "leader";
     if (raft.leaderState !== undefined && raft.config.leaseMs > 0)
-      this.#observeLeases(raft, raft.leaderState, input.kind === "tick");
+      this.#observeLeases(raft, raft.leaderState, input);
     if (leads && !this.#wasLeader) {
       coverage.reached("elected");
       if ([...raft.ballots.values()].includes("abstained"))
@@ -208,12 +208,12 @@ export class CoverageObserver {
       this.#coverage.reached("a voter did not know that it is one");
   }
 
-  #observeLeases(raft: Raft, leaderState: LeaderState, tick: boolean): void {
+  #observeLeases(raft: Raft, leaderState: LeaderState, input: Input): void {
     const coverage = this.#coverage;
     const waits = raft.now < Math.max(...leaderState.formerHolders.values());
-    if (this.#wasLeader && this.#formerLeasesExpireAt > raft.now && !waits)
+    if (input.kind === "message" && this.#formerLeasesExpireAt > raft.now && !waits)
       coverage.reached("a late vote reported drained leases");
-    if (raft.commit > this.#commitBeforeStep && this.#commitWaitedForLease && tick)
+    if (raft.commit > this.#commitBeforeStep && this.#commitWaitedForLease && input.kind === "tick")
       coverage.reached("a commit waited until a lease expired");
     this.#commitWaitedForLease = false;
     if (raft.commit === raft.log.lastIndex || !isStoredOnMajority(raft, leaderState, raft.commit + 1)) return;

@@ -16,7 +16,7 @@ import { step } from "../../src/replication/raft/step.ts";
 import type { LogCluster } from "./cluster.ts";
 import { type CrashRules, LogDisk } from "./disk.ts";
 import { LeaseServer } from "./lease-server.ts";
-import type { LeaseSession } from "./lease-session.ts";
+import { LeaseSession } from "./lease-session.ts";
 import { CoverageObserver } from "./observer.ts";
 import { alignLogWithSnapshot, buildLogView, loseData } from "./restart.ts";
 import { breakRule } from "./rule-breaker.ts";
@@ -105,6 +105,25 @@ export class SimReplica implements SimulatedReplica {
     this.#observer.onReplicaStarted(disk, store);
     if (!stateMachineReady) this.#snapshotCopier.requestSnapshot(disk.base.index);
     this.#scheduleTick();
+    this.#scheduleRosters();
+  }
+
+  /** A real replica sends rosters once it has applied the entry that adopts them. Each does so at its own time. */
+  #scheduleRosters(): void {
+    const { schedule, rostersFromMs } = this.#cluster;
+    if (rostersFromMs === undefined) return;
+    const lagMs = schedule.random() * schedule.pick([0, 0, 0, 50, 1_000]);
+    this.later(Math.max(0, rostersFromMs - schedule.now) + lagMs, () => this.step({ kind: "send-rosters" }));
+  }
+
+  /** A real front-end is connected to every replica. Here a new leader opens a connection to each holder. */
+  #requestSurrenders(): void {
+    const cluster = this.#cluster;
+    for (const holder of cluster.holders) {
+      const session = new LeaseSession(cluster.newSession(), cluster, holder, this);
+      this.sessions.add(session);
+      this.leaseServer.requestSurrender(session);
+    }
   }
 
   crash(rules: CrashRules): void {
@@ -154,7 +173,9 @@ export class SimReplica implements SimulatedReplica {
     schedule.addToHash(raft.term * 64 + raft.log.lastIndex * 8 + raft.commit + effects.length);
     invariants.checkAfterStep(this, before, input, effects);
     this.#observer.after(raft, input, effects);
+    this.#cluster.onStep(this, input);
     for (const effect of effects) this.#performEffect(effect);
+    if (this.leads && !before.wasLeader) this.#requestSurrenders();
     if (input.kind === "propose" && raft.log.lastIndex > lastIndex)
       this.leaseServer.onEntryAppended(raft.log.lastIndex);
     if (input.kind === "restored") this.#clearBehindMark();

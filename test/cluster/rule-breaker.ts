@@ -33,6 +33,8 @@ export const brokenRules = [
   "ends with its connection",
   /** Deliberate bug: a new leader does not wait for the leases granted by former leaders to expire. */
   "does not wait",
+  /** Deliberate bug: a holder that has surrendered to a new leader accepts another lease from the former one. */
+  "returns after its surrender",
   /** Deliberate bug: a leader does not notice that its disk hangs. */
   "leads with a hung disk",
   /** Deliberate bug: a replica that lost its log starts as if it were new, instead of recovering first. */

@@ -231,11 +231,16 @@ export class Network {
     this.#exitListeners.get(machine)?.delete(one);
   }
 
+  /** The open connections of a machine's process. */
+  exitListenersOf(machine: Machine): readonly ExitListener[] {
+    return [...(this.#exitListeners.get(machine) ?? [])];
+  }
+
   /** Closes a machine's ports and connections, as the operating system does when a process ends. */
   processEnded(machine: Machine): void {
     for (const [port, { machine: owner }] of this.listening)
       if (owner === machine) this.listening.delete(port);
-    const attached = [...(this.#exitListeners.get(machine) ?? [])];
+    const attached = this.exitListenersOf(machine);
     this.#exitListeners.delete(machine);
     for (const one of attached) one.ended();
   }

@@ -122,6 +122,8 @@ export class SimCluster implements SimulatedSystem {
   #failedSinceLogLoss: Set<SimProcess> | undefined;
 
   readonly hasEngine: boolean;
+  /** Called before each start of a process. */
+  beforeStart: (machine: Machine) => void = () => {};
 
   constructor(
     network: Network,
@@ -236,6 +238,7 @@ export class SimCluster implements SimulatedSystem {
     const replica = this.replicaAt(machine);
     if (replica !== undefined) this.#invariants.checkDisk(replica);
     replica?.disk.start();
+    this.beforeStart(machine);
     this.processAt(machine)?.start();
   }
 

@@ -4,12 +4,14 @@
  * at critical moments.
  */
 
+import { seededRandom } from "../../../src/lib/random.ts";
 import { commonFaults } from "../faults/common-faults.ts";
+import type { FailoverFaults } from "../faults/failover-faults.ts";
 import type { FaultProfile } from "../faults/nemesis.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { MarketFaults } from "./market-faults.ts";
 
-type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"];
+type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"] | keyof FailoverFaults["kinds"];
 
 /** The settings for a group of related faults. Where a field is a list, each simulated run picks one of its values. */
 interface FaultTheme {
@@ -58,17 +60,19 @@ const faultThemes = {
   absence: { everyMs: [800, 2_000], leader: [0, 0.4], all: 0.5 },
   /** This group has few but long faults. More frequent ones would end each other too early. */
   lasting: { everyMs: [5_000, 10_000] },
+  /** This group of faults replaces leaders whose leases are still valid. `hasFailoverTheme` decides which runs have it. */
+  failovers: { everyMs: [700, 1_500], leader: [0.8] },
 } as const satisfies Record<string, FaultTheme>;
 
 /** How often each kind of fault is chosen within each group of related faults (`faultThemes`), as relative weights. */
 const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof faultThemes, number>>>> = {
-  kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1 },
+  kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1, failovers: 1 },
   "kill several": { absence: 1 },
   "kill all": { absence: 1 },
   "lose power": { durability: 1, losses: 1, absence: 1 },
   "lose all power": { durability: 2 },
   pause: { elections: 1, time: 2 },
-  "stop gracefully": {},
+  "stop gracefully": { elections: 1, failovers: 1 },
   "resign under a lease": { time: 2, transfers: 6 },
   "cut leader from engine": { transfers: 3, lasting: 4 },
   partition: { elections: 1 },
@@ -94,12 +98,25 @@ const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof fault
   "offer stale copy": { lasting: 1 },
   "lose answers": { lasting: 2 },
   "interrupt batch": { durability: 1, transfers: 2, absence: 1 },
+  "reset leader's connections": { elections: 1, failovers: 1 },
+  "strand holders": { failovers: 2 },
+  "return after surrender": { failovers: 2 },
+  "hide roster from winner": { failovers: 3 },
+  "restart informed voters": { failovers: 2 },
+  "depose successors": { elections: 1, failovers: 2 },
+  "depose amid a change": { elections: 1, failovers: 1 },
 };
 
 /** These faults apply only if the log is kept in etcd or PostgreSQL. */
 const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
 
 const themeChance = 0.7;
+const failoverShare = 0.15;
+const failoverSalt = 0x66_61696c;
+
+/** Whether the run with this seed has the theme `failovers`, if it uses the embedded log. */
+export const hasFailoverTheme = (seed: number): boolean =>
+  seededRandom(seed ^ failoverSalt)() < failoverShare;
 
 export interface MarketFaultProfile extends FaultProfile {
   /**
@@ -110,13 +127,19 @@ export interface MarketFaultProfile extends FaultProfile {
   readonly onAnswer: number;
 }
 
-export function drawFaultProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketFaultProfile {
+export function drawFaultProfile(
+  seed: number,
+  cluster: SimCluster,
+  marketFaults: MarketFaults,
+  failoverFaults: FailoverFaults,
+): MarketFaultProfile {
   const { schedule } = cluster;
-  const faults = { ...commonFaults, ...marketFaults.kinds };
-  const kinds = (Object.keys(faultWeights) as FaultKind[]).filter(
-    (kind) => cluster.hasEngine || !engineFaults.includes(kind),
+  const faults = { ...commonFaults, ...marketFaults.kinds, ...failoverFaults.kinds };
+  const kinds = (Object.keys(faultWeights) as FaultKind[]).filter((kind) =>
+    cluster.hasEngine ? !(kind in failoverFaults.kinds) : !engineFaults.includes(kind),
   );
-  if (!schedule.chance(themeChance)) {
+  const hasFailovers = !cluster.hasEngine && hasFailoverTheme(seed);
+  if (!hasFailovers && !schedule.chance(themeChance)) {
     const share = schedule.pick([0.15, 0.4, 1]);
     const drawn = kinds.filter(() => schedule.chance(share));
     return {
@@ -127,7 +150,8 @@ export function drawFaultProfile(cluster: SimCluster, marketFaults: MarketFaults
       all: 0.3,
     };
   }
-  const name = schedule.pick(Object.keys(faultThemes) as (keyof typeof faultThemes)[]);
+  const names = Object.keys(faultThemes) as (keyof typeof faultThemes)[];
+  const name = hasFailovers ? "failovers" : schedule.pick(names.filter((each) => each !== "failovers"));
   const theme: FaultTheme = faultThemes[name];
   const leaderChance = schedule.pick(theme.leader ?? [0]);
   const { frontend = 0, all = 0.3 } = theme;

@@ -14,15 +14,21 @@ import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadFeatureParts } from "../../feature-parts.ts";
 import { repeatedlyHangMinorityOfDisks } from "../faults/common-faults.ts";
+import { FailoverFaults } from "../faults/failover-faults.ts";
 import { Nemesis } from "../faults/nemesis.ts";
 import type { Schedule } from "../machines/schedule.ts";
+import { currentMachine } from "../modules/clock.ts";
+import { resetConnections } from "../modules/net.ts";
+import { raftWatchers } from "../modules/raft-step.ts";
 import type { Coverage } from "../world/coverage.ts";
+import { FailoverObserver } from "../world/failover-observer.ts";
 import { judgeByPosition, judgeBySearch } from "../world/judge.ts";
 import { describeProcesses, type SimProcess } from "../world/process.ts";
 import type { SimulatedRun, SimulatedRunOptions, World } from "../world/world.ts";
 import { Clients } from "./clients.ts";
 import { SimCluster } from "./cluster.ts";
 import { DisposableHosts, hasArchive, keptLogBytesWithArchive } from "./disposable-hosts.ts";
+import { readDuringFailover } from "./failover-reads.ts";
 import { drawFaultProfile, type MarketFaultProfile } from "./fault-profiles.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
 import { MarketFaults } from "./market-faults.ts";
@@ -31,6 +37,7 @@ import { singleItemOrder } from "./order-requests.ts";
 import { hasStaleCacheScenario, runStaleCacheScenario } from "./overtaken-orders.ts";
 import { readItem, readOrder, searchItems } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
+import { hasRollingUpgrade, oldRules, RollingUpgrade } from "./rolling-upgrade.ts";
 import { Shoppers } from "./shoppers.ts";
 import type { Participant, Simulation } from "./simulated-feature.ts";
 
@@ -44,10 +51,10 @@ const simulations = await loadFeatureParts<Simulation>(
 );
 
 /**
- * A copy of the default settings of the latest rules version. A simulated run may change the original object, which all
- * simulated processes share, so each run first resets it from this copy.
+ * Copies of the default settings of the rules versions that runs use. A simulated run may change the original objects,
+ * which all simulated processes share, so each run first resets them from these copies.
  */
-const defaultRuleValues = { ...rulesOf(latestRules) };
+const defaultRuleValues = [oldRules, latestRules].map((version) => ({ ...rulesOf(version) }));
 
 /** Time limit for recovery after the last fault: covers leases, elections, state copies and their retries. */
 const recoveryTimeoutMs = 90_000;
@@ -103,6 +110,7 @@ export class SimulatedMarketRun implements SimulatedRun {
   readonly #participants: readonly Participant[];
   readonly #shoppers: Shoppers;
   readonly #disposableHosts: DisposableHosts | undefined;
+  readonly #upgrade: RollingUpgrade | undefined;
 
   constructor(world: World, coverage: Coverage, options: SimulatedRunOptions) {
     this.#options = options;
@@ -113,7 +121,8 @@ export class SimulatedMarketRun implements SimulatedRun {
     const otherItems = simulations.flatMap((simulation) => simulation.items?.(seed) ?? []);
     const locations = simulations.flatMap((simulation) => simulation.locations?.(seed) ?? []);
     const frontendSettings = Object.assign({}, ...simulations.map((each) => each.frontendSettings?.(seed)));
-    Object.assign(rulesOf(latestRules), defaultRuleValues, ...simulations.map((each) => each.rules?.(seed)));
+    for (const defaults of defaultRuleValues)
+      Object.assign(rulesOf(defaults.version), defaults, ...simulations.map((each) => each.rules?.(seed)));
     const hasEngine = options.hasEngine === true;
     const archive =
       hasEngine && hasArchive(seed) ? { keptLogBytes: keptLogBytesWithArchive(seed) } : undefined;
@@ -122,11 +131,16 @@ export class SimulatedMarketRun implements SimulatedRun {
       broken: (error) => this.#schedule.fail(error),
       rowProblem: (rows) => this.#participants.map((each) => each.problem?.(rows)).find(Boolean),
       died: (process, error) => this.#onProcessDied(process, error),
-      emitted: ({ machine }) => this.#nemesis.maybeInjectSoon(this.#profile.onEvent, () => machine),
+      emitted: ({ machine }, event) => {
+        if (event.kind === "state-changed" && event.state === "leader") this.#upgrade?.onElected();
+        this.#nemesis.maybeInjectSoon(this.#profile.onEvent, () => machine);
+      },
     });
+    const isUpgraded = faults && !hasEngine && hasRollingUpgrade(seed);
+    this.#upgrade = isUpgraded ? new RollingUpgrade(this.#cluster) : undefined;
     this.#membershipChanger = new MembershipChanger(this.#cluster, () => this.#faults.allHealthy);
     this.#faults = new MarketFaults(this.#cluster, () => this.#membershipChanger.isChanging);
-    this.#profile = drawFaultProfile(this.#cluster, this.#faults);
+    this.#profile = drawFaultProfile(seed, this.#cluster, this.#faults, this.#createFailoverFaults());
     this.#nemesis = new Nemesis(this.#cluster, this.#profile);
     this.#disposableHosts = archive && new DisposableHosts(this.#cluster, this.#nemesis, seed, faults);
     this.clients = new Clients(this.#cluster, {
@@ -141,6 +155,25 @@ export class SimulatedMarketRun implements SimulatedRun {
       this.clients,
       this.#participants.flatMap(({ actions = [] }) => actions),
     );
+  }
+
+  #createFailoverFaults(): FailoverFaults {
+    const { frontends, frontendPorts, network } = this.#cluster;
+    const faults = new FailoverFaults(this.#cluster, {
+      holders: frontends.map(({ machine }) => machine),
+      resetConnections,
+      stopGracefully: this.#faults.kinds["stop gracefully"],
+      deposed: (connected) => {
+        const port = frontendPorts.find((each) => connected.includes(network.machineAt(each)));
+        if (port !== undefined) void readDuringFailover(this.clients, this.#shoppers, port);
+      },
+    });
+    const observer = new FailoverObserver(this.#schedule, this.#coverage);
+    raftWatchers.add((raft, input) => {
+      observer.onStep(raft, input);
+      faults.onStep(currentMachine(), raft, input);
+    });
+    return faults;
   }
 
   #onAnswer(operation: Operation): void {
@@ -176,6 +209,7 @@ export class SimulatedMarketRun implements SimulatedRun {
         schedule.after(startupAllowanceMs, () => this.#keepOrderingWithDeadline(isOver));
       } else {
         this.#nemesis.start();
+        this.#upgrade?.start(this.#nemesis, this.#faults.kinds["stop gracefully"]);
         this.#disposableHosts?.startFaults(ms - schedule.now);
         // Membership changes apply only to the built-in Raft. With an external log engine, the replicas do not vote.
         if (schedule.chance(membershipChangeShare) && this.#options.hasEngine !== true)
@@ -268,6 +302,7 @@ export class SimulatedMarketRun implements SimulatedRun {
       () => unfinished() === "",
       unfinished,
     );
+    await this.#waitUntil("an upgraded market adopts the new rules", () => this.#upgrade?.isSettled ?? true);
     await this.#waitUntil("all replicas reach the same state", () => this.#replicasAgree());
     await this.#verifyStoredStates();
     await this.#readEverything();

@@ -12,6 +12,7 @@ import type { Machine } from "../machines/machine.ts";
 import { cutFromEngine } from "../modules/engine.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
+import { isOld } from "./rolling-upgrade.ts";
 
 /**
  * The file system calls that a fault can make fail. `fdatasync`, the most frequent call, is listed twice to make it
@@ -59,6 +60,8 @@ const diskDamages = {
 } satisfies Record<string, DiskDamage>;
 
 const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
+
+const handOverChance = 0.8;
 
 /** A batch with at least this many orders can span several log entries. */
 const largeBatchOrders = 5;
@@ -370,7 +373,14 @@ export class MarketFaults {
     const end = (): void => {
       if (machine.generation === generation) nemesis.kill(machine);
     };
-    schedule.runOn(machine, 0, "input", () => void running.stop().then(() => schedule.after(0, end)));
+    // A real process hands over first, unless the whole market stops, or it is of release 0.9.
+    const handsOver = schedule.chance(handOverChance) && !isOld(machine);
+    const stop = async (): Promise<void> => {
+      if (handsOver) await running.handOver?.();
+      await running.stop();
+      schedule.after(0, end);
+    };
+    schedule.runOn(machine, 0, "input", () => void stop());
     // Like the real supervisor, kill a process that has not stopped after 5 s.
     schedule.after(5_000, end);
   }

@@ -16,6 +16,15 @@ export function setSocketNetwork(entered: Network | undefined): void {
   network = entered;
 }
 
+/** Called for each frame that a process writes to a socket. */
+type FrameWatcher = (from: Machine, to: Machine, kind: number) => void;
+
+let frameWatcher: FrameWatcher | undefined;
+
+export function watchFrames(next: FrameWatcher | undefined): void {
+  frameWatcher = next;
+}
+
 const currentNetwork = (): Network => present(network, "a network that is simulated");
 
 /**
@@ -40,6 +49,8 @@ export class Socket extends EventEmitter {
   #channel: Channel;
   #peer: Socket | undefined;
   #bytesInFlight = 0;
+  /** How many bytes of the last frame have not been written yet. Counted only while frames are watched. */
+  #frameBytesLeft = 0;
   /** Whether the socket carries Raft messages, which may be lost; unknown before the first write. */
   #carriesRaft: boolean | undefined;
   destroyed = false;
@@ -103,10 +114,23 @@ export class Socket extends EventEmitter {
     if (this.destroyed) return false;
     const sent = Buffer.from(bytes);
     this.machine.schedule.addToHash(sent.length);
+    if (frameWatcher !== undefined) this.#reportFrames(sent, frameWatcher);
     this.#carriesRaft ??= this.#isRaftConnection(sent);
     if (this.#carriesRaft && sent[4] !== helloFrame.kind) this.#sendFrames(sent);
     else this.#send(sent);
     return this.writableLength === 0;
+  }
+
+  #reportFrames(bytes: Buffer, watcher: FrameWatcher): void {
+    let at = this.#frameBytesLeft;
+    for (; at < bytes.length; at += frameHeaderBytes + bytes.readUInt32LE(at))
+      watcher(this.machine, this.#channel.to, bytes.readUInt8(at + frameHeaderBytes - 1));
+    this.#frameBytesLeft = at - bytes.length;
+  }
+
+  /** Resets this end if the connection leads to `peer`, as a firewall can. The peer finds out when it sends. */
+  resetIfConnectedTo(peer: Machine): void {
+    if (this.#channel.to === peer) this.#reset();
   }
 
   end(bytes?: Uint8Array): this {
@@ -319,6 +343,12 @@ export class Server extends EventEmitter {
     this.#onClosed = undefined;
     this.#machine.schedule.runOn(this.#machine, 0, "input", closed);
   }
+}
+
+/** Resets the ends that the machine `at` has of its connections with `peer`. */
+export function resetConnections(at: Machine, peer: Machine): void {
+  for (const socket of currentNetwork().exitListenersOf(at))
+    if (socket instanceof Socket) socket.resetIfConnectedTo(peer);
 }
 
 export function createServer(): Server {

@@ -1,4 +1,4 @@
-/** Wraps src/replication/raft/step.ts, so that the playground can show a replica's commit index and election timer. */
+/** Wraps src/replication/raft/step.ts, so that faults, coverage counters and the playground can see a replica's Raft core. */
 import type { Input } from "../../../src/replication/raft/effect.ts";
 import type { Raft } from "../../../src/replication/raft/raft.ts";
 import { step as stepUnwatched } from "../../../src/replication/raft/step.ts";

@@ -21,6 +21,20 @@ export const situations = {
     "a minority's disks hung, and nothing else happened",
     "a disk was slow",
   ],
+  /** The ways of changing the leader that every system must reach (failover-faults.ts, failover-observer.ts). */
+  failovers: [
+    "the connections of a living leader were reset",
+    "a holder surrendered, and then reached only the former leader",
+    "the followers that knew the holders restarted before an election",
+    "two leaders were elected within the length of a lease",
+    "a leader was elected during a change of members",
+    "a winner learned of a holder from a vote",
+    "a surrender ended a new leader's wait",
+    "a new leader waited for a silent holder",
+    "a new leader waited for unknown holders",
+    "a pre-candidate gave way",
+    "a stopping leader handed over",
+  ],
   /**
    * The situations that simulations of a whole market must reach: faults beyond the common ones, their consequences,
    * and what clients saw. Each feature declares further situations of its own.
@@ -46,7 +60,9 @@ export const situations = {
     "a front-end and the leader died during a batch",
     "a replica was added to the group",
     "a replica was removed from the group",
+    "a market adopted newer rules amid faults",
     "a leader was elected",
+    "a leader was elected among mixed versions",
     "two leaders at once, of different terms",
     "a suffix of a log was truncated",
     "a torn tail was cut",
@@ -129,6 +145,7 @@ export const situations = {
     "a new leader need not wait for drained leases",
     "a late vote reported drained leases",
     "a session was recalled",
+    "a holder refused a lease of a term that it had surrendered",
     "a leader was paused between granting and sending a lease",
     "a log was compacted",
     "a follower needed a snapshot",
@@ -207,7 +224,11 @@ export class Coverage {
    * reach.
    */
   constructor(system: "market" | "log") {
-    const names: readonly Situation[] = [...situations.faults, ...situations[system]];
+    const names: readonly Situation[] = [
+      ...situations.faults,
+      ...situations.failovers,
+      ...situations[system],
+    ];
     this.counts = new Map(names.map((name) => [name, 0]));
   }
 

@@ -12,7 +12,7 @@ import { setArchiverStart } from "../modules/archive.ts";
 import { enterWorld } from "../modules/clock.ts";
 import { removeEngine } from "../modules/engine.ts";
 import { setHttpNetwork } from "../modules/http.ts";
-import { setSocketNetwork } from "../modules/net.ts";
+import { setSocketNetwork, watchFrames } from "../modules/net.ts";
 import { raftWatchers } from "../modules/raft-step.ts";
 import { unmountAll } from "../modules/replica-disk.ts";
 import { removeTextFiles } from "../modules/text-files.ts";
@@ -87,6 +87,7 @@ export class World {
     setSocketNetwork(undefined);
     setHttpNetwork(undefined);
     watchEntries(undefined);
+    watchFrames(undefined);
     raftWatchers.clear();
     unmountAll();
     removeEngine();
