@@ -27,6 +27,8 @@ const descriptionByFrameKind = new Map<number, FrameDescription>([
   [frames.leaseGrant.kind, routineDescription("lease")],
   [frames.leaseRecall.kind, { label: "recall lease", topic: "cache" }],
   [frames.leaseEnd.kind, { label: "lease ended", topic: "cache" }],
+  [frames.surrenderRequest.kind, { label: "give up lease", topic: "cache" }],
+  [frames.surrender.kind, { label: "lease given up", topic: "cache" }],
   [frames.acknowledgement.kind, routineDescription("ok")],
   [frames.feedItems.kind, { label: "all items", topic: "cache" }],
 ]);

@@ -7,7 +7,7 @@ import type { ProcessName, Subject } from "../protocol.ts";
 import type { BazaarReplica } from "./bazaar-replica.ts";
 import { aboutMessage, type Narrate } from "./implementation.ts";
 
-/** Tells why a replica has become a follower without a leader, which its events do not say. */
+/** Tells why a replica has given up its leader or its leadership, which its events do not say. */
 export function narrateRaftStep(
   name: ProcessName,
   before: BazaarReplica["core"],
@@ -15,12 +15,12 @@ export function narrateRaftStep(
   input: Input,
   say: Narrate,
 ): void {
-  if (after.role !== "follower" || after.term !== before?.term) return;
+  if (after.role === "leader" || after.term !== before?.term) return;
   if (before.role === "leader")
     say(`${name} has not heard from a majority for too long, so it steps down.`, { processes: [name] });
   else if (input.kind === "peer-gone" && input.peer === before.leader)
     say(
-      `${name}'s connection to the leader broke, and a new one is refused. So it shortens its election timer.`,
+      `${name}'s connection to the leader broke. So it ${after.role === "follower" ? "shortens its election timer" : "sets its election timer to zero"}.`,
       aboutMessage(name, `order-${input.peer}` as ProcessName),
     );
 }

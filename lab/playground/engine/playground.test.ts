@@ -44,7 +44,8 @@ const expectedStoryOutcomes: Readonly<Record<StoryName, StoryOutcome>> = {
   },
   "leader-dies": {
     ...wrongLampStock,
-    bazaarSays: /stock of Lamp is 10.*lease early.*shortens its.*pre-vote.*starts term.*order-3 discards/,
+    bazaarSays:
+      /stock of Lamp is 10(?=.*lease early.*elects).*timer to zero.*pre-vote.*starts term.*order-3 discards/,
     publishedVerdict:
       /^Order applied twice: .* showed 8 in stock, but the orders leave 9, so the one purchase .* #0 .* twice/,
   },

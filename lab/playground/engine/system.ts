@@ -175,7 +175,8 @@ export class SimulatedSystem {
         return this.#timeline.add(name, { kind: "process-paused" });
       case "resume":
         if (!machine.isPaused) return;
-        machine.resume();
+        // A learner expects the process to read first what was sent first, and a story relies on that.
+        machine.resumeInOrder();
         return this.#timeline.add(name, { kind: "process-resumed" });
       case "isolate":
         for (const other of this.#names) this.#cut(name, other);

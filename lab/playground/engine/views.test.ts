@@ -105,6 +105,7 @@ const claims: readonly Claim[] = [
   [/^(\S+)'s election timer has run out.* term (\d+)/, isDrawnAs("pre-vote")],
   [/^(\S+) starts term (\d+)/, isDrawnAs("candidate")],
   [/^(\S+)'s .* shortens its/, (view, name) => (logOf(view, name)?.electionTimer?.leftMs ?? Infinity) < 100],
+  [/^(\S+)'s .* timer to zero/, isDrawnAs("pre-vote")],
   [/gives up its lease|lease was not renewed/, ({ cache }) => cache.lease?.leftMs === 0],
   [/^(\S+) has written (order #\d+)/, hasLabel],
   [/^(\S+) confirms its copy of (order #\d+)/, hasLabel],

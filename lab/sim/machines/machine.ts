@@ -132,6 +132,14 @@ export class Machine implements EventOwner {
     }
   }
 
+  /** Ends a pause without any draw: the inputs run in the order of their arrival, and then the timers. */
+  resumeInOrder(): void {
+    this.isPaused = false;
+    const events = this.inbox.splice(0).filter(({ run }) => run !== undefined);
+    for (const kind of ["input", "timer"])
+      for (const event of events) if (event.kind === kind) this.#reschedule(event);
+  }
+
   /**
    * Schedules an event that a pause has delayed. It runs through the original event object, so that its owner can still
    * cancel it.
