@@ -115,7 +115,7 @@ export const processEvents = {
     return `the lease of ${holder} has ended (session ${session})`;
   }),
   "lease-lapsed": notable<{ session: number }>("leases", ({ session }) => {
-    return `its lease has expired: it clears its cache (session ${session})`;
+    return `its lease has ended: it clears its cache (session ${session})`;
   }),
   "items-invalidated": quiet<{ entries: number; holders: number }>("leases", ({ entries, holders }) => {
     return `invalidated the caches of ${countWithNoun(holders, "front-end")} for ${countWithNoun(entries, "entry", "entries")}`;
