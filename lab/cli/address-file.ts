@@ -29,8 +29,9 @@ export async function readAddressFile(
   path: string | undefined,
   system: DialectName,
   orders: number,
+  catalogs?: number,
 ): Promise<CourseAddresses> {
-  const parsed = parseAddresses(path === undefined ? {} : await readJson(path), system, orders);
+  const parsed = parseAddresses(path === undefined ? {} : await readJson(path), system, orders, catalogs);
   if (!Array.isArray(parsed)) return parsed;
   const heading =
     path === undefined ? "This market needs --addresses FILE" : `${path} is not a valid address file`;

@@ -53,3 +53,8 @@ test("each mistake in an address file is named", () => {
     assert.match(describe({ "order-1": address }, "flask"), /must be "HOST:PORT"/);
   assert.match(describe({}, "flask", 5), /order-4 needs an address/);
 });
+
+test("pygmy has as many catalogs as its address file names, and at most eight", () => {
+  assert.equal(describe({ "catalog-4": "a:1" }, "pygmy"), "3212 3215 3211 3214 3216 a:1 3213");
+  assert.match(describe({ "catalog-9": "a:1" }, "pygmy"), /pygmy has no "catalog-9"/);
+});

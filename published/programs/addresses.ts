@@ -16,7 +16,8 @@ export const publishedPorts: Readonly<Record<DialectName, Readonly<Record<Role, 
   asterix: { frontend: [8000], catalog: [9096], order: [9090, 9092, 9094] },
   toystore: { frontend: [8003], catalog: [8001], order: [8010, 8011, 8012] },
   flask: { frontend: [30001], catalog: [10001], order: [20001, 20002, 20003] },
-  pygmy: { frontend: [3213], catalog: [3211, 3214], order: [3212, 3215] },
+  // The report has two catalogs, and ends at port 3215.
+  pygmy: { frontend: [3213], catalog: [3211, 3214, 3216, 3217, 3218, 3219, 3220, 3221], order: [3212, 3215] },
 };
 
 const loopback = "127.0.0.1";
@@ -80,14 +81,19 @@ function findConflicts(system: DialectName, { tiers, redis }: CourseAddresses): 
   );
 }
 
-/** Returns the addresses of a system with `orders` order servers, given the file's JSON value, or else all its problems. */
+/**
+ * Returns the addresses of a system with `orders` order servers, given the file's JSON value, or else all its problems.
+ * Pygmy has at least `catalogs` catalogs, and more if the file names a later one.
+ */
 export function parseAddresses(
   file: unknown,
   system: DialectName,
   orders: number,
+  catalogs = courseServers(system).catalogs,
 ): CourseAddresses | string[] {
   if (!isObject(file)) return ['the file must be one object, such as {"order-2": "10.0.0.5:20002"}'];
-  const counts = { order: orders, catalog: courseServers(system).catalogs, frontend: 1 };
+  const lastNamed = publishedPorts[system].catalog.findLastIndex((_, i) => `catalog-${i + 1}` in file) + 1;
+  const counts = { order: orders, catalog: Math.max(catalogs, lastNamed), frontend: 1 };
   const expected = (["order", "catalog", "frontend"] as const).flatMap((role) =>
     Array.from({ length: counts[role] }, (_, i) => ({ role, id: i + 1, name: `${role}-${i + 1}` })),
   );

@@ -10,7 +10,7 @@ import { CourseApi } from "../adapter/api.ts";
 import { dialectLines, dialectRoute } from "../adapter/dialect-route.ts";
 import { FrontEndAdapter } from "../adapter/front-end-adapter.ts";
 import { apiRoute, type RoutedReply } from "../adapter/traced-route.ts";
-import { orFailure } from "../protocol/messages.ts";
+import { type Handler, orFailure } from "../protocol/messages.ts";
 import { Trace } from "../protocol/trace.ts";
 import type { FrontEnd } from "../tiers/frontend.ts";
 import type { Codecs } from "../wires/all.ts";
@@ -22,7 +22,7 @@ import type { TransportOptions } from "./transport.ts";
 
 /** Answers a request as the document does. `trace` is the request's id. */
 async function answerExactly(
-  frontEnd: FrontEnd,
+  handle: Handler,
   { clients, wire }: Codecs,
   request: WireRequest,
   trace: string,
@@ -36,16 +36,17 @@ async function answerExactly(
     const reply = { status, headers: { "content-type": "application/json" }, body };
     return { reply, route: `${request.method} (no route)`, reason: "malformed" };
   }
-  const answer = await orFailure(frontEnd.handle({ ...call.request, trace }));
+  const answer = await orFailure(handle({ ...call.request, trace }));
   const reply = clients.writePlainReply(call, answer);
   const headers = { ...reply.headers, ...(answer.cache && { "x-cache": answer.cache }) };
   const reason = answer.kind === "refused" ? answer.reason : undefined;
   return { reply: { ...reply, headers }, route: call.route.line, reason };
 }
 
-/** `cluster` asks the supervisor for the status of all processes. */
+/** `handle` answers the document's routes. `cluster` asks the supervisor for the status of all processes. */
 export function clientRoutes(
   frontEnd: FrontEnd,
+  handle: Handler,
   { name, protocol, dialect, orders }: CourseFrontendConfig,
   market: MarketDefinition,
   { codecs, isExact, times, emit }: TransportOptions,
@@ -70,7 +71,7 @@ export function clientRoutes(
     return times.measure(request, async () => {
       emit({ kind: "request-received", request });
       const { reply, route, reason } = await (isDocumented
-        ? answerExactly(frontEnd, codecs, http, request)
+        ? answerExactly(handle, codecs, http, request)
         : adapted(http.method, http.url, tryParseJson(http.body), new Trace(emit, request)));
       emit({ kind: "request-answered", request, route, status: reply.status, reason });
       const closes = isDocumented && dialects[protocol].connection === "closed";

@@ -26,6 +26,7 @@ import { openDiskFiles } from "./disk-files.ts";
 import { TierLinks } from "./tier-links.ts";
 import { type ClientRoutes, TierServer } from "./tier-server.ts";
 import { TierTimes } from "./tier-times.ts";
+import { withTimeFiles } from "./time-files.ts";
 import type { TransportOptions } from "./transport.ts";
 
 /** How long a starting front-end waits at least for servers that do not answer. */
@@ -47,6 +48,7 @@ class ProcessContext {
   #stopServing: (() => void) | undefined;
   readonly #name: string;
   readonly #host: TierHost;
+  readonly #timesDirectory: string | undefined;
 
   constructor(config: CourseConfig, host: TierHost) {
     const { protocol, role, name, id, orders, catalogs, isExact = false } = config;
@@ -70,6 +72,13 @@ class ProcessContext {
     this.outgoing = new TierLinks(this.transport);
     this.#name = name;
     this.#host = host;
+    this.#timesDirectory = isExact && this.design.writesTimes ? config.timesDirectory : undefined;
+  }
+
+  /** Makes `handle` write the durations of its requests to files, if the system does so. */
+  timed(handle: Handler): Handler {
+    const directory = this.#timesDirectory;
+    return directory === undefined ? handle : withTimeFiles(handle, this.transport.role, directory, this.emit);
   }
 
   /** Links to each of these servers but this process itself, by id. */
@@ -129,14 +138,14 @@ export async function startCourseCatalog(
   const { design, market: rules, emit, codecs, outgoing } = context;
   const files = openDiskFiles(config.directory);
   const frontEnd = config.cache === 0 ? undefined : outgoing.link("frontend", config.frontend);
-  const [twin] = context.links("catalog", config.catalogs).values();
-  const catalog = new Catalog({ design, rules, files, codecs, frontEnd, twin, emit, onTrade });
+  const twins = [...context.links("catalog", config.catalogs).values()];
+  const catalog = new Catalog({ id: config.id, design, rules, files, codecs, frontEnd, twins, emit, onTrade });
   await context.start(async () => {
-    await context.listen(catalog.handle);
-    await context.waitFor(twin === undefined ? [] : [twin], "file-time");
+    await context.listen(context.timed(catalog.handle));
+    await context.waitFor(twins, "file-time");
     await catalog.load();
   });
-  // Only the first catalog restocks. Twins that both did would add the units twice.
+  // Only the first catalog restocks. If all did, each would add the units.
   const restockMs = config.id === 1 && rules.restock && rules.restock.everyTicks * 1_000;
   const restocks = restockMs ? setInterval(() => void catalog.restock(), restockMs) : undefined;
   return {
@@ -173,7 +182,7 @@ export async function startCourseOrder(
     emit,
   });
   await context.start(async () => {
-    await context.listen(replica.handle);
+    await context.listen(context.timed(replica.handle));
     await context.waitFor(peers.values(), "file-time");
     await replica.load();
   });
@@ -198,7 +207,7 @@ export async function startCourseFrontend(
   const cache = await openCache(config, context);
   const frontEnd = new FrontEnd({ design, items: context.codecs.items, orders, catalogs, cache, emit });
   const { router } = frontEnd;
-  const clients = clientRoutes(frontEnd, config, market, transport, () => host.cluster());
+  const clients = clientRoutes(frontEnd, context.timed(frontEnd.handle), config, market, transport, () => host.cluster());
   await context.start(async () => {
     // Only Pygmy's catalogs have a route for pings.
     const pinged = [...(design.replicates === "catalogs" ? catalogs.values() : []), ...orders.values()];
@@ -231,9 +240,9 @@ export async function startCourseFrontend(
 
 async function openCache(
   { cache, redis, listen }: CourseFrontendConfig,
-  { design: { cacheExpiryMs }, codecs, emit }: ProcessContext,
+  { design, codecs, emit }: ProcessContext,
 ): Promise<CacheStore> {
-  if (redis === undefined || cache === 0) return new Cache(cache, cacheExpiryMs, emit);
+  if (redis === undefined || cache === 0) return new Cache(cache, design, emit);
   if (cache !== defaultCourseCacheEntries)
     emit({
       kind: "warning",
@@ -243,7 +252,7 @@ async function openCache(
   return await openRedisCache(
     redis,
     listen,
-    present(cacheExpiryMs, "an expiry for Redis"),
+    present(design.cacheExpiryMs, "an expiry for Redis"),
     codecs.redisEntry,
   );
 }

@@ -5,7 +5,7 @@ import type { Address } from "../../src/lib/net/address.ts";
 import { within } from "../../src/lib/waiting.ts";
 import { type CourseItem, NoAnswer, type Reply } from "../protocol/messages.ts";
 import type { Trace } from "../protocol/trace.ts";
-import { type CacheStore, noCacheCounts } from "../tiers/cache.ts";
+import { type CacheStore, entryName, noCacheCounts } from "../tiers/cache.ts";
 import type { FileCodec } from "../wires/codec/file-codec.ts";
 
 const connectTimeoutMs = 5_000;
@@ -14,6 +14,8 @@ const commandTimeoutMs = 400;
 const pendingCommandsMax = 10_000;
 const reconnectMs = 250;
 const keysPerScan = 1_000;
+/** The entry that says that the catalog has no such stock. */
+const unknownItemEntry = '{"error": {"code": 400}}';
 
 /** Resolves to the command's result, or to `undefined` if Redis fails or is silent. */
 async function attempt<Result>(
@@ -83,25 +85,28 @@ export async function openRedisCache(
         return { ...(await load()), cache: "bypass" };
       }
       const [item] = entry.read(kept ?? "").rows;
-      if (item !== undefined) {
+      if (item !== undefined || kept === unknownItemEntry) {
+        const hit: Reply = item === undefined ? { kind: "none" } : { kind: "item", item };
         counts.hits++;
-        trace.log(`cache HIT in Redis: ${key}`);
-        return { kind: "item", item, cache: "hit" };
+        trace.log(`cache HIT in Redis: ${entryName(key, hit)}`);
+        return { ...hit, cache: "hit" };
       }
       counts.misses++;
       trace.log("cache MISS");
       const answer = await load();
-      if (
-        answer.kind === "item" &&
-        (await attempt(client.pSetEx(redisKey(key), expiryMs, entry.writeLine(answer.item))))
-      )
-        trace.log(`caches ${key} in Redis`);
+      if (answer.kind === "item" || answer.kind === "none") {
+        const text = answer.kind === "item" ? entry.writeLine(answer.item) : unknownItemEntry;
+        if (await attempt(client.pSetEx(redisKey(key), expiryMs, text)))
+          trace.log(`caches ${entryName(key, answer)} in Redis`);
+      }
       return { ...answer, cache: "miss" };
     },
     async invalidate(key: string, trace: Trace): Promise<boolean> {
-      const removed = await attempt(client.del(redisKey(key)));
-      if (removed === undefined) throw new NoAnswer("Redis does not answer");
-      if (removed > 0) trace.log(`invalidation: drops ${key} from Redis`);
+      const both = await attempt(Promise.all([client.get(redisKey(key)), client.del(redisKey(key))]));
+      if (both === undefined) throw new NoAnswer("Redis does not answer");
+      const [kept, removed] = both;
+      const name = kept === unknownItemEntry ? entryName(key, { kind: "none" }) : key;
+      if (removed > 0) trace.log(`invalidation: drops ${name} from Redis`);
       return removed > 0;
     },
     close: () => client.destroy(),

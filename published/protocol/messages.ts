@@ -71,10 +71,10 @@ export const requestSchema = v.variant("kind", [
   message("look-up", { name: text }),
   message("list", {}),
   message("search", { topic: text }),
-  /** Change an item, and forward that to the twin. Only the front-end asks for a check of the new stock. */
+  /** Change an item, and forward that to the other catalogs. Only the front-end asks for a check of the new stock. */
   message("update", { change, isChecked: v.optional(v.literal(true)) }),
-  /** Change an item, and do not forward that. `number` rises with each change that the twin forwards. */
-  message("copy", { change, number: v.optional(integer(0)) }),
+  /** Change an item, and do not forward that. `number` rises with each change that the catalog `origin` forwards. */
+  message("copy", { change, number: v.optional(integer(0)), origin: v.optional(integer(1)) }),
   /** A starting twin asks for all items, and says when its own file was last modified. */
   message("resync", { fileTimeMs: v.optional(v.number(), 0) }),
 
@@ -108,8 +108,8 @@ export const replySchema = v.variant("kind", [
     available: v.optional(units),
   }),
   message("item", { item: itemSchema }),
-  /** After a resync, the items include the catalog's changes up to `lastChange`. */
-  message("items", { items: v.array(itemSchema), lastChange: v.optional(integer(0)) }),
+  /** After a resync, the items include each catalog's changes up to its number in `lastChanges`, in the order of their ids. */
+  message("items", { items: v.array(itemSchema), lastChanges: v.optional(v.array(integer(0))) }),
   /** A trade has succeeded. Neither a catalog nor Pygmy's original order server gives it a number. */
   message("traded", { wish, number: v.optional(integer(0)), changedPriceMinor }),
   message("order", { order: orderSchema }),

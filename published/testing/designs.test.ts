@@ -1,7 +1,10 @@
 /** Tests that each published design behaves as its documents describe, where it differs from the others. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { designs } from "../../src/protocol/designs.ts";
 import type { DialectName } from "../../src/protocol/dialects.ts";
+import { Trace } from "../protocol/trace.ts";
+import { Cache, itemKey } from "../tiers/cache.ts";
 import type { CourseRules } from "../tiers/stock-check.ts";
 import { CourseWorld } from "./world.test-support.ts";
 
@@ -13,8 +16,8 @@ const rules: CourseRules = {
   ],
 };
 
-async function start(protocol: DialectName) {
-  const world = await CourseWorld.start(rules, protocol);
+async function start(protocol: DialectName, catalogIds?: number[]) {
+  const world = await CourseWorld.start(rules, protocol, catalogIds);
   const { frontEnd, api, trace } = world;
   return {
     world,
@@ -121,8 +124,8 @@ for (const [protocol, expiredResult] of [
 }
 
 for (const [protocol, eviction, order] of [
-  ["toystore", '"b", the least recently used', '"c", "a", "d"'],
-  ["asterix", '"a", which expires first', '"b", "c", "d"'],
+  ["toystore", '"b", the least recently used', '"c": 5, "a": 5, "d": 5'],
+  ["asterix", '"a", which expires first', '"b": 5, "c": 5, "d": 5'],
 ] as const) {
   test(`the full cache of ${protocol} evicts ${eviction}, and logs its order`, async () => {
     const { lookUp, takeLines } = await start(protocol);
@@ -203,3 +206,80 @@ for (const ids of [
     assert.deepEqual([world.stock("a", 1), world.stock("a", 2)], [4, 4]);
   });
 }
+
+test("the printed cache has quantities, and ends with the toy that was just cached, however long it is", async () => {
+  const lines: string[] = [];
+  const trace = new Trace((event) => "text" in event && lines.push(event.text));
+  const cache = new Cache(64, designs.toystore, () => undefined);
+  for (let quantity = 1; quantity <= 12; quantity++) {
+    const item = { name: `t${quantity}`, priceMinor: 1, quantity, volume: 0 };
+    await cache.get(itemKey(item.name), trace, async () => ({ kind: "item", item }));
+    assert.ok(lines.at(-1)?.endsWith(`"t${quantity}": ${quantity}]`), lines.at(-1));
+  }
+  assert.match(lines.at(-1) ?? "", /the cache is \[2 more, "t3": 3, "t4": 4, /);
+});
+
+test("only asterix caches the reply for an unknown item, and its log never shows that name", async () => {
+  for (const protocol of ["asterix", "toystore", "flask", "pygmy"] as const) {
+    const { world, lookUp, takeLines } = await start(protocol);
+    const second = protocol === "asterix" ? "hit" : "miss";
+    assert.deepEqual([await lookUp("typo"), await lookUp("typo")], ["miss", second]);
+    assert.equal((await world.api.item("typo", world.trace)).status, 404);
+    for (const name of ["a", "b", "c", "typo"]) await lookUp(name);
+    await world.frontEnd.invalidate({ name: "typo" }, world.trace);
+    assert.equal(await lookUp("typo"), "miss");
+    assert.deepEqual(takeLines(/typo/), []);
+  }
+});
+
+test("a returning replica of flask names each order that it missed", async () => {
+  const { world, buy, takeLines } = await start("flask");
+  await buy("a");
+  world.kill("order-1");
+  for (const name of ["b", "c"]) await buy(name);
+  await world.startReplica(1);
+  assert.deepEqual(takeLines(/resync/), [
+    "order-1 resync: takes the newest log, that of order-2, with 2 missed orders",
+    'order-1 resync: missed order 1: buy 1 of "b"',
+    'order-1 resync: missed order 2: buy 1 of "c"',
+  ]);
+});
+
+test("three catalogs of pygmy take turns, each gets every change, and a returning one copies any that runs", async () => {
+  const { world, buy, heartbeat, takeLines } = await start("pygmy", [1, 2, 3]);
+  const stocks = () => [1, 2, 3].map((id) => world.stock("a", id));
+  for (let i = 0; i < 3; i++) await buy("a");
+  assert.deepEqual(takeLines(/for the stock/).map((line) => /catalog-(\d)/.exec(line)?.[1]), ["1", "2", "3"]);
+  assert.deepEqual(stocks(), [2, 2, 2]);
+  for (const name of ["catalog-1", "catalog-2"]) world.kill(name);
+  await heartbeat();
+  await buy("a");
+  await world.startCatalog(2);
+  assert.deepEqual(stocks(), [2, 1, 1]);
+  await heartbeat();
+  world.kill("catalog-2");
+  await heartbeat();
+  await buy("a");
+  world.kill("catalog-3");
+  await Promise.all([1, 2, 3].map((id) => world.startCatalog(id)));
+  assert.deepEqual(stocks(), [0, 0, 0]);
+});
+
+test("a returning catalog of pygmy applies a third catalog's change once, although its copy has it too", async () => {
+  const { world, buy } = await start("pygmy", [1, 2, 3]);
+  await buy("b");
+  const forward = world.delayMessage({ leg: "asks", from: "catalog-2", to: "catalog-3", kind: "copy" });
+  const applied = world.onMessage({ leg: "answers", from: "catalog-2", to: "catalog-1", kind: "copy" }, () => undefined);
+  const resync = world.delayMessage({ leg: "asks", from: "catalog-3", to: "catalog-1", kind: "resync" });
+  world.kill("catalog-3");
+  const started = world.startCatalog(3);
+  await resync.reached;
+  const bought = buy("a");
+  await Promise.all([forward.reached, applied]);
+  resync.release();
+  await started;
+  forward.release();
+  await bought;
+  for (let i = 0; i < 3; i++) await buy("a");
+  assert.deepEqual([1, 2, 3].map((id) => world.stock("a", id)), [1, 1, 1]);
+});

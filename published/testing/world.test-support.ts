@@ -100,7 +100,7 @@ export class CourseWorld {
   /** A trace for the test's own calls of the front-end. */
   readonly trace = new Trace(this.#emitter("frontend-1"));
 
-  private constructor(rules: CourseRules, protocol: DialectName) {
+  private constructor(rules: CourseRules, protocol: DialectName, catalogIds: readonly number[]) {
     const design = designs[protocol];
     this.#codecs = createCodecs(
       protocol,
@@ -114,14 +114,12 @@ export class CourseWorld {
     [this.#orderIds, this.#catalogIds] =
       design.replicates === "orders"
         ? [[1, 2, 3], [1]]
-        : [
-            [1, 2],
-            [1, 2],
-          ];
+: [[1, 2], catalogIds];
   }
 
-  static async start(rules: CourseRules, protocol: DialectName = "asterix"): Promise<CourseWorld> {
-    const world = new CourseWorld(rules, protocol);
+  /** `catalogIds` is for Pygmy. */
+  static async start(rules: CourseRules, protocol: DialectName = "asterix", catalogIds = [1, 2]): Promise<CourseWorld> {
+    const world = new CourseWorld(rules, protocol, catalogIds);
     for (const id of world.#catalogIds) await world.startCatalog(id);
     for (const id of world.#orderIds) await world.startReplica(id);
     await world.#startFrontEnd();
@@ -224,8 +222,8 @@ export class CourseWorld {
 
   async startCatalog(id: number): Promise<void> {
     const incarnation = this.#beginIncarnation(`catalog-${id}`);
-    const [twin] = this.#links(incarnation, "catalog", this.#catalogIds).values();
-    const catalog = new Catalog({ ...this.#serverParts(incarnation), twin });
+    const twins = [...this.#links(incarnation, "catalog", this.#catalogIds).values()];
+    const catalog = new Catalog({ id, ...this.#serverParts(incarnation), twins });
     incarnation.handle = catalog.handle;
     await catalog.load();
   }
@@ -237,7 +235,7 @@ export class CourseWorld {
       items: this.#codecs.items,
       orders: this.#links(incarnation, "order", this.#orderIds),
       catalogs: this.#links(incarnation, "catalog", this.#catalogIds),
-      cache: new Cache(3, this.#design.cacheExpiryMs, this.#emitter(incarnation.name)),
+      cache: new Cache(3, this.#design, this.#emitter(incarnation.name)),
       emit: this.#emitter(incarnation.name),
     });
     incarnation.handle = frontEnd.handle;

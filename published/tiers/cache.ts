@@ -1,5 +1,6 @@
 /** The front-end's cache in the published protocols. It keeps a reply until it is invalidated, evicted or expired. */
 
+import type { Design } from "../../src/protocol/designs.ts";
 import type { Reply } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
 
@@ -7,8 +8,12 @@ import { type Emit, Trace } from "../protocol/trace.ts";
 export const itemKey = (name: string): string => `"${name}"`;
 export const topicKey = (topic: string): string => `the topic "${topic}"`;
 
-/** How many entries a line of the log names. */
-const loggedKeysMax = 5;
+/** Names an entry in the log. The key of an unknown item is a client's own text, which must not reach a terminal. */
+export const entryName = (key: string, answer: Reply): string =>
+  answer.kind === "item" || answer.kind === "items" ? key : "an unknown item";
+
+/** How many entries a line of the log names. The toy store has ten toys. */
+const loggedEntriesMax = 10;
 
 interface Entry {
   readonly answer: Reply;
@@ -20,7 +25,7 @@ export const noCacheCounts = { entries: 0, hits: 0, misses: 0, evictions: 0, byp
 /** A cache in memory or in Redis. */
 export interface CacheStore {
   readonly counts: typeof noCacheCounts;
-  /** Returns the cached answer, or else calls `load`, and keeps its answer if that has an item. */
+  /** Returns the cached answer, or else calls `load`, and keeps its answer if the design caches such answers. */
   get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply>;
   /** Drops an entry, and resolves to whether it was cached. Rejects with `NoAnswer` if Redis is down. */
   invalidate(key: string, trace: Trace): Promise<boolean>;
@@ -31,14 +36,16 @@ export class Cache implements CacheStore {
   readonly counts = { ...noCacheCounts };
   readonly #capacity: number;
   readonly #expiryMs: number | undefined;
+  readonly #cachesUnknownItems: boolean;
   readonly #emit: Emit;
   /** The entries in the order in which they will be evicted. */
   readonly #entries = new Map<string, Entry>();
 
-  /** A `capacity` of 0 disables the cache. For `expiryMs`, see `Design.cacheExpiryMs`. */
-  constructor(capacity: number, expiryMs: number | undefined, emit: Emit) {
+  /** A `capacity` of 0 disables the cache. */
+  constructor(capacity: number, design: Design, emit: Emit) {
     this.#capacity = capacity;
-    this.#expiryMs = expiryMs;
+    this.#expiryMs = design.cacheExpiryMs;
+    this.#cachesUnknownItems = design.cachesUnknownItems === true;
     this.#emit = emit;
   }
 
@@ -53,7 +60,7 @@ export class Cache implements CacheStore {
       // A use does not extend an entry's time, so entries that expire stay in the order of their expiry.
       if (this.#expiryMs === undefined) this.#put(key, kept);
       this.counts.hits++;
-      trace.log(`cache HIT: ${key}; ${this.#contents()}`);
+      trace.log(`cache HIT: ${entryName(key, kept)}; ${this.#contents()}`);
       return { ...kept, cache: "hit" };
     }
     if (this.#capacity === 0) {
@@ -64,15 +71,17 @@ export class Cache implements CacheStore {
     trace.log("cache MISS");
     const answer = await load();
     // An invalidation that arrived during `load` found nothing to drop, so this answer may be stale already.
-    if (answer.kind === "item" || (answer.kind === "items" && answer.items.length > 0))
-      this.#add(key, answer, trace);
+    const isFound = answer.kind === "item" || (answer.kind === "items" && answer.items.length > 0);
+    if (isFound || (answer.kind === "none" && this.#cachesUnknownItems)) this.#add(key, answer, trace);
     return { ...answer, cache: "miss" };
   }
 
   async invalidate(key: string, trace: Trace): Promise<boolean> {
-    const wasCached = this.#remove(key);
-    if (wasCached) trace.log(`invalidation: drops ${key}; ${this.#contents()}`);
-    return wasCached;
+    const kept = this.peek(key);
+    if (kept === undefined) return false;
+    this.#remove(key);
+    trace.log(`invalidation: drops ${entryName(key, kept)}; ${this.#contents()}`);
+    return true;
   }
 
   /** Empties the cache, which ends its timers. */
@@ -81,15 +90,16 @@ export class Cache implements CacheStore {
   }
 
   #add(key: string, answer: Reply, trace: Trace): void {
-    const [first] = this.#entries.keys();
+    const [first] = this.#entries;
     if (first !== undefined && !this.#entries.has(key) && this.#entries.size >= this.#capacity) {
-      this.#remove(first);
+      const [evictedKey, evicted] = first;
+      this.#remove(evictedKey);
       this.counts.evictions++;
       const why = this.#expiryMs === undefined ? "the least recently used" : "which expires first";
-      trace.log(`cache full: evicts ${first}, ${why}`);
+      trace.log(`cache full: evicts ${entryName(evictedKey, evicted.answer)}, ${why}`);
     }
     this.#put(key, answer);
-    trace.log(`caches ${key}; ${this.#contents()}`);
+    trace.log(`caches ${entryName(key, answer)}; ${this.#contents()}`);
   }
 
   /** Stores the entry as the last one to be evicted. */
@@ -97,24 +107,24 @@ export class Cache implements CacheStore {
     this.#remove(key);
     const expire = (): void => {
       this.#remove(key);
-      new Trace(this.#emit).log(`${key} expires; ${this.#contents()}`);
+      new Trace(this.#emit).log(`${entryName(key, answer)} expires; ${this.#contents()}`);
     };
     const expiry = this.#expiryMs === undefined ? undefined : setTimeout(expire, this.#expiryMs).unref();
     this.counts.entries = this.#entries.set(key, { answer, expiry }).size;
   }
 
-  #remove(key: string): boolean {
+  #remove(key: string): void {
     clearTimeout(this.#entries.get(key)?.expiry);
-    const existed = this.#entries.delete(key);
+    this.#entries.delete(key);
     this.counts.entries = this.#entries.size;
-    return existed;
   }
 
-  /** Lists the entries for the log, beginning with the next to be evicted, as the toy store prints its cache. */
+  /** Lists the entries as the toy store prints its cache: with quantities, and ending with the last to be evicted. */
   #contents(): string {
-    const keys: string[] = [];
-    for (const key of this.#entries.keys()) if (keys.push(key) === loggedKeysMax) break;
-    const more = this.#entries.size - keys.length;
-    return `the cache is [${[...keys, ...(more > 0 ? [`${more} more`] : [])].join(", ")}]`;
+    const shown = [...this.#entries]
+      .slice(-loggedEntriesMax)
+      .map(([key, { answer }]) => (answer.kind === "item" ? `${key}: ${answer.item.quantity}` : entryName(key, answer)));
+    const more = this.#entries.size - shown.length;
+    return `the cache is [${[...(more > 0 ? [`${more} more`] : []), ...shown].join(", ")}]`;
   }
 }

@@ -17,6 +17,7 @@ import {
   type OrderRequest,
   type Refusal,
   type Reply,
+  type Request,
   tryToAsk,
 } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
@@ -25,7 +26,7 @@ import { type CourseFiles, DataFile } from "./files.ts";
 import { type CourseRules, changeFor, checkStock, refusal, tradeReply } from "./stock-check.ts";
 
 /**
- * How long the catalog waits for the front-end to acknowledge an invalidation, and for its twin to acknowledge a change.
+ * How long the catalog waits for the front-end to acknowledge an invalidation, and for its twins to acknowledge a change.
  * Together they are shorter than the time that an order server waits for the catalog.
  */
 const invalidationTimeoutMs = 500;
@@ -34,14 +35,15 @@ const forwardTimeoutMs = 750;
 const loggedItemsMax = 10;
 
 export interface CatalogDependencies {
+  readonly id: number;
   readonly design: Design;
   readonly rules: CourseRules;
   readonly files: CourseFiles;
   readonly codecs: Codecs;
   /** Absent if the front-end has no cache to invalidate. */
   readonly frontEnd: Link | undefined;
-  /** The other catalog. Only Pygmy has one. */
-  readonly twin: Link | undefined;
+  /** The other catalogs. Only Pygmy has any. */
+  readonly twins: readonly Link[];
   readonly emit: Emit;
   /** Called for each order that has changed the stock, even if the order server has died meanwhile. */
   readonly onTrade?: ((change: ItemChange) => void) | undefined;
@@ -55,11 +57,14 @@ export class Catalog {
   #isLoaded = false;
   /** The number of this catalog's last change. It begins at the time in microseconds, so it also rises over a restart. */
   #lastChange = Date.now() * 1_000;
-  /** The twin's changes up to this number were in the state that this catalog copied at its start. */
-  #lastCopiedChange = 0;
+  /** For each catalog, at its id minus 1: its changes up to this number were in the state that this one copied at its start. */
+  #copiedChanges: readonly number[] = [];
+  /** Likewise, the number of each catalog's last change that this one has now. */
+  #lastChanges: readonly number[];
 
   constructor(dependencies: CatalogDependencies) {
     this.#dependencies = dependencies;
+    this.#lastChanges = [0, ...dependencies.twins.map(() => 0)];
     this.#file = new DataFile(dependencies.files, dependencies.codecs.catalogFile, {
       name: "stock.json",
       convert: (item) => item,
@@ -67,7 +72,7 @@ export class Catalog {
   }
 
   /**
-   * Copies the state of a twin that is running, or that starts with a newer file. Otherwise it loads the stock from its
+   * Copies the state of the first twin that is running, or that starts with a newer file. Otherwise it loads the stock from its
    * own file, or the market's initial items if there is none. Throws `OperatingFailure` if it needs an unreadable file.
    */
   async load(): Promise<void> {
@@ -88,8 +93,8 @@ export class Catalog {
       }),
     );
     for (const item of copied ?? (rows.length > 0 ? rows : initial)) this.#items.set(item.name, item);
-    // A twin does not write its initial items, because that file would look newer than the other twin's sales.
-    if (copied !== undefined || (rows.length === 0 && this.#dependencies.twin === undefined))
+    // A twin does not write its initial items, because that file would look newer than another twin's sales.
+    if (copied !== undefined || (rows.length === 0 && this.#dependencies.twins.length === 0))
       await this.#save();
     this.#isLoaded = true;
     this.#loaded.resolve();
@@ -97,7 +102,7 @@ export class Catalog {
 
   readonly handle: Handler = async (request) => {
     if (request.kind === "file-time") return { kind: "time", ms: await this.#file.modifiedAtMs() };
-    // Of two catalogs that start together, only the one with the older file waits for the other.
+    // Of catalogs that start together, each waits only for those with newer files.
     if (
       request.kind === "resync" &&
       !this.#isLoaded &&
@@ -117,8 +122,10 @@ export class Catalog {
         );
         return item === undefined ? { kind: "none" } : { kind: "item", item };
       }
-      case "resync":
-        return { kind: "items", items: [...this.#items.values()], lastChange: this.#lastChange };
+      case "resync": {
+        const lastChanges = this.#lastChanges.with(this.#dependencies.id - 1, this.#lastChange);
+        return { kind: "items", items: [...this.#items.values()], lastChanges };
+      }
       case "list":
       case "search": {
         const topic = request.kind === "search" ? request.topic : undefined;
@@ -139,11 +146,11 @@ export class Catalog {
         return refused ?? (await this.#update(request.change, trace));
       }
       case "copy": {
-        const { change, number = Number.POSITIVE_INFINITY } = request;
+        const { change, number = Number.POSITIVE_INFINITY, origin = 0 } = request;
         const item = this.#items.get(change.name);
-        if (item !== undefined && number <= this.#lastCopiedChange) return { kind: "item", item };
-        // A change that came from the twin is not forwarded again, or the two would pass it back and forth for ever.
-        return await this.#change(change, undefined, trace);
+        if (item !== undefined && number <= (this.#copiedChanges[origin - 1] ?? 0)) return { kind: "item", item };
+        // A change that came from a twin is not forwarded again, or the catalogs would pass it back and forth for ever.
+        return await this.#change(change, [], trace, request);
       }
       default:
         throw new NoAnswer(`a catalog does not handle ${request.kind} requests`);
@@ -152,14 +159,14 @@ export class Catalog {
 
   /** Logs the stock, as the toy store's catalog does, and refills the items that are sold out. */
   async restock(): Promise<void> {
-    const { rules, twin, emit } = this.#dependencies;
+    const { rules, twins, emit } = this.#dependencies;
     const { when, to } = present(rules.restock, "a rule for restocks");
     const trace = new Trace(emit);
     const shown = [...this.#items.values()].slice(0, loggedItemsMax);
     trace.log(`stock: ${shown.map(({ name, quantity }) => `${name} ${quantity}`).join(", ")}`);
     const refill = async ({ name, quantity }: CourseItem): Promise<void> => {
       trace.log(`restocks "${name}"`);
-      await this.#change({ name, delta: to - quantity, traded: 0 }, twin, trace);
+      await this.#change({ name, delta: to - quantity, traded: 0 }, twins, trace);
     };
     // Refill all items at once, so that slow invalidations cannot make this restock last until the next one.
     await Promise.all([...this.#items.values()].filter(({ quantity }) => quantity <= when).map(refill));
@@ -173,7 +180,7 @@ export class Catalog {
 
   /** Changes an item without a check. The stock can therefore fall below zero. */
   async #update(change: ItemChange, trace: Trace): Promise<Reply> {
-    const reply = await this.#change(change, this.#dependencies.twin, trace);
+    const reply = await this.#change(change, this.#dependencies.twins, trace);
     if (change.traded > 0) this.#dependencies.onTrade?.(change);
     return reply;
   }
@@ -189,12 +196,12 @@ export class Catalog {
   }
 
   /**
-   * Changes an item, invalidates the front-end's cache, and forwards the change to `twin`. A lost invalidation is not
-   * sent again, and neither is a lost change.
+   * Changes an item, invalidates the front-end's cache, and forwards the change to `twins`. A lost invalidation is not
+   * sent again, and neither is a lost change. `copy` is the request with which a twin has forwarded the change.
    */
-  async #change(change: ItemChange, twin: Link | undefined, trace: Trace): Promise<Reply> {
+  async #change(change: ItemChange, twins: readonly Link[], trace: Trace, copy?: Extract<Request, { kind: "copy" }>): Promise<Reply> {
     const { name, delta, traded, priceMinor } = change;
-    const { invalidates } = this.#dependencies.design;
+    const { id, design: { invalidates } } = this.#dependencies;
     if (!this.#items.has(name)) return refusal("item-not-found");
     if (invalidates === "before the write") await this.#invalidate(name, trace);
     const old = present(this.#items.get(name), name);
@@ -206,15 +213,17 @@ export class Catalog {
     };
     this.#items.set(name, item);
     const number = ++this.#lastChange;
+    this.#lastChanges = this.#lastChanges.map((last, i) => i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last);
     await this.#save();
     if (delta !== 0) trace.log(`changes the stock of "${name}" from ${old.quantity} to ${item.quantity}`);
     if (priceMinor !== undefined) trace.log(`changes the price of "${name}"`);
     if (invalidates === "after the write") await this.#invalidate(name, trace);
-    if (twin !== undefined) {
+    const forward = async (twin: Link): Promise<void> => {
       trace.log(`forwards the change to ${twin.name}`);
-      if (await trace.tryToAsk(twin, { kind: "copy", change, number }, forwardTimeoutMs))
+      if (await trace.tryToAsk(twin, { kind: "copy", change, number, origin: id }, forwardTimeoutMs))
         trace.log(`gets the OK of ${twin.name}`);
-    }
+    };
+    await Promise.all(twins.map(forward));
     return { kind: "item", item };
   }
 
@@ -231,19 +240,18 @@ export class Catalog {
   }
 
   async #copyTwin(): Promise<readonly CourseItem[] | undefined> {
-    const { twin, emit } = this.#dependencies;
-    if (twin === undefined) return undefined;
-    const reply = await tryToAsk(twin, { kind: "resync", fileTimeMs: await this.#file.modifiedAtMs() });
-    if (reply?.kind !== "items" || reply.items.length === 0) {
-      emit({
-        kind: "course-resync",
-        text: `resync: gets nothing from ${twin.name}, and keeps its own items`,
-      });
-      return undefined;
+    const { twins, emit } = this.#dependencies;
+    const log = (text: string): void => emit({ kind: "course-resync", text: `resync: ${text}` });
+    for (const twin of twins) {
+      const reply = await tryToAsk(twin, { kind: "resync", fileTimeMs: await this.#file.modifiedAtMs() });
+      if (reply?.kind !== "items" || reply.items.length === 0) continue;
+      log(`copies all items from ${twin.name}`);
+      this.#copiedChanges = this.#lastChanges.map((_, i) => reply.lastChanges?.[i] ?? 0);
+      this.#lastChanges = this.#copiedChanges;
+      return reply.items;
     }
-    emit({ kind: "course-resync", text: `resync: copies all items from ${twin.name}` });
-    this.#lastCopiedChange = reply.lastChange ?? 0;
-    return reply.items;
+    if (twins.length > 0) log(`gets nothing from ${twins.map(({ name }) => name).join(" or ")}, and keeps its own items`);
+    return undefined;
   }
 
   #save(): Promise<void> {

@@ -6,7 +6,6 @@
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
 
-import { present } from "../../src/lib/assert.ts";
 import { within } from "../../src/lib/waiting.ts";
 import type { Design } from "../../src/protocol/designs.ts";
 import type { ProcessStatus } from "../../src/protocol/process.ts";
@@ -39,6 +38,8 @@ const catalogTimeoutMs = 1_500;
  * followers from stalling a healthy leader so long that the front-end gives up on it.
  */
 const replicationTimeoutMs = 1_000;
+
+const describeWish = ({ side, quantity, name }: OrderRequest): string => `${side} ${quantity} of "${name}"`;
 
 export interface ReplicaDependencies {
   readonly id: number;
@@ -145,7 +146,7 @@ export class OrderReplica {
     const order = { number: this.#nextNumber(), ...wish, changedPriceMinor };
     this.executing.set(wish, order.number);
     await this.#log.append(order);
-    trace.log(`appends order ${order.number} to its log: ${wish.side} ${wish.quantity} of "${wish.name}"`);
+    trace.log(`appends order ${order.number} to its log: ${describeWish(wish)}`);
     if (this.#leader === this.#dependencies.id) await this.#replicate(order, trace);
     return { kind: "traded", wish, number: order.number, changedPriceMinor };
   }
@@ -171,7 +172,9 @@ export class OrderReplica {
   async #chooseCatalog(trace: Trace): Promise<Link> {
     const { frontEnd, catalogs } = this.#dependencies;
     const turn = this.#hasLeader ? undefined : await trace.ask(frontEnd, { kind: "which-catalog" });
-    return present(catalogs.get(turn?.kind === "server" ? turn.id : 1), "the chosen catalog");
+    const catalog = catalogs.get(turn?.kind === "server" ? turn.id : 1);
+    if (catalog === undefined) throw new NoAnswer("the front-end names a catalog that this server does not know");
+    return catalog;
   }
 
   /**
@@ -262,14 +265,12 @@ export class OrderReplica {
     const orders = peer && (await fetchOrdersAfter(peer, -1));
     if (peer === undefined || orders === undefined)
       return this.#logResync("gets no newer log, and keeps its own");
-    const missed = countWithNoun(
-      orders.filter(({ number }) => !this.#log.get(number)).length,
-      "missed order",
-    );
+    const missed = orders.filter((order) => !this.#log.has(order));
     const own = this.#log.after(-1);
     await this.#log.replace(orders);
     const lost = own.filter((order) => !this.#log.has(order));
-    this.#logResync(`takes the newest log, that of ${peer.name}, with ${missed}`);
+    this.#logResync(`takes the newest log, that of ${peer.name}, with ${countWithNoun(missed.length, "missed order")}`);
+    for (const order of missed) this.#logResync(`missed order ${order.number}: ${describeWish(order)}`);
     for (const { number } of lost) this.#logResync(`LOSES its order ${number}, which that log lacks`);
   }
 

@@ -24,7 +24,7 @@ export class RoundRobinRouter implements Router {
   /** The servers whose last heartbeat failed. */
   readonly #down = new Set<Link>();
   /** The servers that have missed a heartbeat, and have not yet asked whether they did. */
-  readonly #crashed = new Set<Link | undefined>();
+  readonly #crashed = new Set<Link>();
 
   constructor(dependencies: RouterDependencies) {
     this.#dependencies = dependencies;
@@ -33,8 +33,11 @@ export class RoundRobinRouter implements Router {
 
   /** An order server asks which catalog to use, so that no order server depends on one catalog. */
   readonly handle: Handler = async (request) => {
-    if (request.kind === "has-crashed")
-      return { kind: this.#crashed.delete(this.#dependencies.catalogs.get(request.id)) ? "done" : "none" };
+    if (request.kind === "has-crashed") {
+      const catalog = this.#dependencies.catalogs.get(request.id);
+      if (catalog === undefined) return { kind: "error", status: 400, message: "There is no catalog with this id." };
+      return { kind: this.#crashed.delete(catalog) ? "done" : "none" };
+    }
     if (request.kind === "which-order-server") return { kind: "server", id: this.#takeTurn("orders")[0] };
     if (request.kind !== "which-catalog")
       throw new NoAnswer(`a front-end does not handle ${request.kind} requests`);

@@ -46,7 +46,7 @@ export const pygmy: Wire = {
   catalog: [
     get("search", "/query?topic={topic}", searched),
     get("look-up", "/query?item={book}", found),
-    // `order` says whether the catalog forwards the update to its twin.
+    // `order` says whether the catalog forwards the update to the other catalogs.
     post("update", "/update?item={book}", { ...change, order: "{yes}" }, updated),
     post("copy", "/update?item={book}", { ...change, order: "{no}" }, updated),
     heartbeat,

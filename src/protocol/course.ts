@@ -14,7 +14,7 @@ export const defaultCourseCacheEntries = 64;
 export const courseCacheEntries = (protocol: DialectName, isExact: boolean | undefined): number =>
   isExact && protocol === "toystore" ? 7 : defaultCourseCacheEntries;
 
-/** The servers of a new market with this protocol. Pygmy has no leader, and needs no majority. */
+/** The servers of a new market with this protocol. Pygmy has no leader, and needs no majority. It may have more catalogs. */
 export function courseServers(protocol: DialectName | undefined) {
   const hasLeader = designs[protocol ?? defaultCourseProtocol].replicates === "orders";
   return { hasLeader, orders: hasLeader ? 3 : 2, catalogs: hasLeader ? 1 : 2 };
@@ -55,6 +55,8 @@ interface CourseProcessConfig {
   readonly catalogs: readonly ServiceAddress[];
   /** The market's definition, validated by the supervisor (market/definition/definition.ts). */
   readonly market: unknown;
+  /** The directory for the files with the durations of requests. See `Design.writesTimes`. */
+  readonly timesDirectory?: string;
 }
 
 export interface CourseServerConfig extends CourseProcessConfig {

@@ -8,7 +8,7 @@ import type { DialectName } from "./dialects.ts";
 export interface Design {
   /**
    * What has several copies. With `orders`, one leader takes all orders and copies them to its followers. With
-   * `catalogs`, there is no leader: all servers take requests in turn, and each catalog copies its writes to its twin.
+   * `catalogs`, there is no leader: all servers take requests in turn, and each catalog copies its writes to the others.
    */
   readonly replicates: "orders" | "catalogs";
   /** How often the front-end pings the servers that it uses. If absent, only a failed request reveals a dead server. */
@@ -29,6 +29,10 @@ export interface Design {
   /** How long an entry stays in the cache. If absent, entries do not expire, and the least recently used is evicted. */
   readonly cacheExpiryMs?: number;
   readonly cachesSearches?: true;
+  /** Whether the reply that there is no such item is cached too. */
+  readonly cachesUnknownItems?: true;
+  /** Whether each tier writes the duration of each request to a file. It does so only with `--exact`. */
+  readonly writesTimes?: true;
   /** What a restarted order server copies from the others. */
   readonly catchesUpWith: "the leader" | "missed orders" | "the newest log" | "nothing";
 }
@@ -46,6 +50,8 @@ const asterix: Design = {
   invalidates: "after the write",
   // Replies are cached with a fixed expiry time, and a full Redis evicts what expires first. Silent on the time.
   cacheExpiryMs: 10_000,
+  // Every reply to a look-up is cached.
+  cachesUnknownItems: true,
   // A revived replica asks the front-end who leads, and fetches the later orders from that leader.
   catchesUpWith: "the leader",
 };
@@ -90,6 +96,8 @@ const pygmy: Design = {
   // Replicas send their invalidations prior to any write, for the book and for its topic.
   invalidates: "before the write",
   cachesSearches: true,
+  // `time_parser.py` takes the means of the files in the directory `times`.
+  writesTimes: true,
   // Only catalogs are resynchronized. Each order server has a log of its own.
   catchesUpWith: "nothing",
 };

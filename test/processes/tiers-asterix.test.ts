@@ -158,6 +158,12 @@ async function checkRedis(tiers: Tiers): Promise<void> {
   await tiers.assertReplies("catalog-1", ['POST /update {"name":"FishCo","delta":11}', 200]);
   assert.equal(await redis("exists", key), "0");
 
+  // The reply for an unknown stock is cached too, and stays an error.
+  const unknown = await tiers.call("frontend-1", "GET /stocks/Typo");
+  assert.equal(await redis("exists", key.replace("FishCo", "Typo")), "1");
+  assert.deepEqual(await tiers.call("frontend-1", "GET /stocks/Typo"), unknown);
+  await tiers.waitForOutput("frontend-1", /cache HIT in Redis: an unknown item/);
+
   await tiers.kill("redis");
   const error = { code: 500, message: "Cache Invalidation unsuccessful. Check error log" };
   await tiers.assertReplies("frontend-1", ["GET /cache_invalid/FishCo", 500, { error }]);

@@ -17,7 +17,7 @@ export const cacheOrderScene: Scene = {
     traced.expect(
       hasLines(
         traced.events.slice(start),
-        `${frontEnd}: cache HIT: "${older}"; the cache is ["${newer}", "${older}"]`,
+        `${frontEnd}: cache HIT: "${older}"; the cache is ["${newer}": ${client.expectedStock(newer)}, "${older}": ${client.expectedStock(older)}]`,
       ),
       `The hit moved "${older}" behind "${newer}", which is now the next to be evicted.`,
     );

@@ -43,8 +43,10 @@ export async function applyCourseFlags<Flags extends FlagsOf<"up">>(
   if (!choosesCourse(flags, given)) return { flags, settings, warnings: [] };
   const chosen = chooseProtocol(flags);
   const { protocol = defaultCourseProtocol } = chosen;
-  const { catalogs } = courseServers(protocol);
-  const addresses = await readAddresses(flags, protocol, given);
+  const usual = courseServers(protocol);
+  const requested = usual.hasLeader ? usual.catalogs : Math.max(usual.catalogs, flags.catalogs);
+  const addresses = await readAddresses({ ...flags, catalogs: requested }, protocol, given);
+  const catalogs = addresses?.tiers.filter(({ role }) => role === "catalog").length ?? requested;
   const frontend = addresses?.tiers.find(({ role }) => role === "frontend");
   for (const name of ["host", "port"] as const)
     if (frontend !== undefined && given.includes(name) && flags[name] !== frontend[name])
@@ -97,7 +99,7 @@ async function readAddresses(
 ): Promise<CourseAddresses | undefined> {
   if (flags.addresses === undefined && !flags.exact) return undefined;
   const orders = readCourseClusterFile(flags.data)?.orders ?? flags.orders ?? courseServers(protocol).orders;
-  const addresses = await (await loadLab()).readAddresses(flags.addresses, protocol, Number(orders));
+  const addresses = await (await loadLab()).readAddresses(flags.addresses, protocol, Number(orders), flags.catalogs);
   if (flags.addresses === undefined) return { tiers: placeFrontend(addresses.tiers, flags, given) };
   if (addresses.tiers.some(({ isExternal }) => !isExternal)) return addresses;
   throw usageFailure(`${flags.addresses} marks every tier as "mine", so \`up\` has nothing to start.`);

@@ -361,7 +361,8 @@ export function buildCourseConfigs(
     tiers.filter((tier) => tier.role === role).map(({ id, name, host, port }) => ({ id, name, host, port }));
   const [orders, catalogs] = [addressesOf("order"), addressesOf("catalog")];
   const frontend = present(addressesOf("frontend")[0], "the front-end");
-  const common = { log: "course", protocol, isExact, cluster, orders, catalogs, market, cache } as const;
+  const timesDirectory = join(directory, "times");
+  const common = { log: "course", protocol, isExact, cluster, orders, catalogs, market, cache, timesDirectory } as const;
   return tiers.map(({ role, name, id }) =>
     role === "frontend"
       ? { ...common, role, name, id, listen: frontend, ...(dialect && { dialect }), ...(redis && { redis }) }
