@@ -78,7 +78,9 @@ class ProcessContext {
   /** Makes `handle` write the durations of its requests to files, if the system does so. */
   timed(handle: Handler): Handler {
     const directory = this.#timesDirectory;
-    return directory === undefined ? handle : withTimeFiles(handle, this.transport.role, directory, this.emit);
+    return directory === undefined
+      ? handle
+      : withTimeFiles(handle, this.transport.role, directory, this.emit);
   }
 
   /** Links to each of these servers but this process itself, by id. */
@@ -139,7 +141,17 @@ export async function startCourseCatalog(
   const files = openDiskFiles(config.directory);
   const frontEnd = config.cache === 0 ? undefined : outgoing.link("frontend", config.frontend);
   const twins = [...context.links("catalog", config.catalogs).values()];
-  const catalog = new Catalog({ id: config.id, design, rules, files, codecs, frontEnd, twins, emit, onTrade });
+  const catalog = new Catalog({
+    id: config.id,
+    design,
+    rules,
+    files,
+    codecs,
+    frontEnd,
+    twins,
+    emit,
+    onTrade,
+  });
   await context.start(async () => {
     await context.listen(context.timed(catalog.handle));
     await context.waitFor(twins, "file-time");
@@ -207,7 +219,9 @@ export async function startCourseFrontend(
   const cache = await openCache(config, context);
   const frontEnd = new FrontEnd({ design, items: context.codecs.items, orders, catalogs, cache, emit });
   const { router } = frontEnd;
-  const clients = clientRoutes(frontEnd, context.timed(frontEnd.handle), config, market, transport, () => host.cluster());
+  const clients = clientRoutes(frontEnd, context.timed(frontEnd.handle), config, market, transport, () =>
+    host.cluster(),
+  );
   await context.start(async () => {
     // Only Pygmy's catalogs have a route for pings.
     const pinged = [...(design.replicates === "catalogs" ? catalogs.values() : []), ...orders.values()];

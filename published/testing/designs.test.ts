@@ -249,7 +249,10 @@ test("three catalogs of pygmy take turns, each gets every change, and a returnin
   const { world, buy, heartbeat, takeLines } = await start("pygmy", [1, 2, 3]);
   const stocks = () => [1, 2, 3].map((id) => world.stock("a", id));
   for (let i = 0; i < 3; i++) await buy("a");
-  assert.deepEqual(takeLines(/for the stock/).map((line) => /catalog-(\d)/.exec(line)?.[1]), ["1", "2", "3"]);
+  assert.deepEqual(
+    takeLines(/for the stock/).map((line) => /catalog-(\d)/.exec(line)?.[1]),
+    ["1", "2", "3"],
+  );
   assert.deepEqual(stocks(), [2, 2, 2]);
   for (const name of ["catalog-1", "catalog-2"]) world.kill(name);
   await heartbeat();
@@ -269,7 +272,10 @@ test("a returning catalog of pygmy applies a third catalog's change once, althou
   const { world, buy } = await start("pygmy", [1, 2, 3]);
   await buy("b");
   const forward = world.delayMessage({ leg: "asks", from: "catalog-2", to: "catalog-3", kind: "copy" });
-  const applied = world.onMessage({ leg: "answers", from: "catalog-2", to: "catalog-1", kind: "copy" }, () => undefined);
+  const applied = world.onMessage(
+    { leg: "answers", from: "catalog-2", to: "catalog-1", kind: "copy" },
+    () => undefined,
+  );
   const resync = world.delayMessage({ leg: "asks", from: "catalog-3", to: "catalog-1", kind: "resync" });
   world.kill("catalog-3");
   const started = world.startCatalog(3);
@@ -281,5 +287,8 @@ test("a returning catalog of pygmy applies a third catalog's change once, althou
   forward.release();
   await bought;
   for (let i = 0; i < 3; i++) await buy("a");
-  assert.deepEqual([1, 2, 3].map((id) => world.stock("a", id)), [1, 1, 1]);
+  assert.deepEqual(
+    [1, 2, 3].map((id) => world.stock("a", id)),
+    [1, 1, 1],
+  );
 });

@@ -112,13 +112,15 @@ export class CourseWorld {
     this.#rules = rules;
     this.#design = design;
     [this.#orderIds, this.#catalogIds] =
-      design.replicates === "orders"
-        ? [[1, 2, 3], [1]]
-: [[1, 2], catalogIds];
+      design.replicates === "orders" ? [[1, 2, 3], [1]] : [[1, 2], catalogIds];
   }
 
   /** `catalogIds` is for Pygmy. */
-  static async start(rules: CourseRules, protocol: DialectName = "asterix", catalogIds = [1, 2]): Promise<CourseWorld> {
+  static async start(
+    rules: CourseRules,
+    protocol: DialectName = "asterix",
+    catalogIds = [1, 2],
+  ): Promise<CourseWorld> {
     const world = new CourseWorld(rules, protocol, catalogIds);
     for (const id of world.#catalogIds) await world.startCatalog(id);
     for (const id of world.#orderIds) await world.startReplica(id);

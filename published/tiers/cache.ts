@@ -123,7 +123,9 @@ export class Cache implements CacheStore {
   #contents(): string {
     const shown = [...this.#entries]
       .slice(-loggedEntriesMax)
-      .map(([key, { answer }]) => (answer.kind === "item" ? `${key}: ${answer.item.quantity}` : entryName(key, answer)));
+      .map(([key, { answer }]) =>
+        answer.kind === "item" ? `${key}: ${answer.item.quantity}` : entryName(key, answer),
+      );
     const more = this.#entries.size - shown.length;
     return `the cache is [${[...(more > 0 ? [`${more} more`] : []), ...shown].join(", ")}]`;
   }

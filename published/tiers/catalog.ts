@@ -148,7 +148,8 @@ export class Catalog {
       case "copy": {
         const { change, number = Number.POSITIVE_INFINITY, origin = 0 } = request;
         const item = this.#items.get(change.name);
-        if (item !== undefined && number <= (this.#copiedChanges[origin - 1] ?? 0)) return { kind: "item", item };
+        if (item !== undefined && number <= (this.#copiedChanges[origin - 1] ?? 0))
+          return { kind: "item", item };
         // A change that came from a twin is not forwarded again, or the catalogs would pass it back and forth for ever.
         return await this.#change(change, [], trace, request);
       }
@@ -199,9 +200,17 @@ export class Catalog {
    * Changes an item, invalidates the front-end's cache, and forwards the change to `twins`. A lost invalidation is not
    * sent again, and neither is a lost change. `copy` is the request with which a twin has forwarded the change.
    */
-  async #change(change: ItemChange, twins: readonly Link[], trace: Trace, copy?: Extract<Request, { kind: "copy" }>): Promise<Reply> {
+  async #change(
+    change: ItemChange,
+    twins: readonly Link[],
+    trace: Trace,
+    copy?: Extract<Request, { kind: "copy" }>,
+  ): Promise<Reply> {
     const { name, delta, traded, priceMinor } = change;
-    const { id, design: { invalidates } } = this.#dependencies;
+    const {
+      id,
+      design: { invalidates },
+    } = this.#dependencies;
     if (!this.#items.has(name)) return refusal("item-not-found");
     if (invalidates === "before the write") await this.#invalidate(name, trace);
     const old = present(this.#items.get(name), name);
@@ -213,7 +222,9 @@ export class Catalog {
     };
     this.#items.set(name, item);
     const number = ++this.#lastChange;
-    this.#lastChanges = this.#lastChanges.map((last, i) => i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last);
+    this.#lastChanges = this.#lastChanges.map((last, i) =>
+      i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last,
+    );
     await this.#save();
     if (delta !== 0) trace.log(`changes the stock of "${name}" from ${old.quantity} to ${item.quantity}`);
     if (priceMinor !== undefined) trace.log(`changes the price of "${name}"`);
@@ -250,7 +261,8 @@ export class Catalog {
       this.#lastChanges = this.#copiedChanges;
       return reply.items;
     }
-    if (twins.length > 0) log(`gets nothing from ${twins.map(({ name }) => name).join(" or ")}, and keeps its own items`);
+    if (twins.length > 0)
+      log(`gets nothing from ${twins.map(({ name }) => name).join(" or ")}, and keeps its own items`);
     return undefined;
   }
 

@@ -35,7 +35,8 @@ export class RoundRobinRouter implements Router {
   readonly handle: Handler = async (request) => {
     if (request.kind === "has-crashed") {
       const catalog = this.#dependencies.catalogs.get(request.id);
-      if (catalog === undefined) return { kind: "error", status: 400, message: "There is no catalog with this id." };
+      if (catalog === undefined)
+        return { kind: "error", status: 400, message: "There is no catalog with this id." };
       return { kind: this.#crashed.delete(catalog) ? "done" : "none" };
     }
     if (request.kind === "which-order-server") return { kind: "server", id: this.#takeTurn("orders")[0] };

@@ -64,7 +64,10 @@ const fieldsByKind: Record<string, Record<string, fc.Arbitrary<unknown>>> = {
   record: { order },
   missed: { after: count, limit: fc.constant(7) },
   item: { item },
-  items: { items: fc.array(item, { maxLength: 3 }), lastChanges: fc.array(count, { minLength: 1, maxLength: 3 }) },
+  items: {
+    items: fc.array(item, { maxLength: 3 }),
+    lastChanges: fc.array(count, { minLength: 1, maxLength: 3 }),
+  },
   traded: { number: count, changedPriceMinor: fc.option(count, absent) },
   order: { order },
   // A log gives each number once, in rising order.

@@ -99,18 +99,31 @@ test("with --exact, Pygmy answers as its report prints", (t) =>
 test("Pygmy runs with three catalogs, and each tier writes the time of each request to its file", (t) =>
   playExactly(t, "pygmy", ["catalog-3", ...backEnds], async (tiers) => {
     await tiers.assertReplies("frontend-1", buy(2), buy(2), buy(2), finds("GET /lookup?item=2", book(2, 2)));
-    await tiers.assertReplies("frontend-1", ["GET /search?topic=gs", 200], ["GET /crashed?id=2", 200, "False"], ["GET /crashed?id=3", 400]);
+    await tiers.assertReplies(
+      "frontend-1",
+      ["GET /search?topic=gs", 200],
+      ["GET /crashed?id=2", 200, "False"],
+      ["GET /crashed?id=3", 400],
+    );
     // Each tier of this test has a data directory of its own.
     const count = (name: string, file: string): number => {
-      const lines = readFileSync(join(tiers.directory, name, "times", `${file}_time.txt`), "utf8").trim().split("\n");
-      assert.ok(lines.every((line) => Number(line) > 0 && Number(line) < 30), `${lines} are seconds`);
+      const lines = readFileSync(join(tiers.directory, name, "times", `${file}_time.txt`), "utf8")
+        .trim()
+        .split("\n");
+      assert.ok(
+        lines.every((line) => Number(line) > 0 && Number(line) < 30),
+        `${lines} are seconds`,
+      );
       return lines.length;
     };
     for (const name of ["catalog-1", "catalog-2", "catalog-3"]) {
       await tiers.assertReplies(name, finds("GET /query?item=2", book(2, 2)));
       assert.equal(count(name, "catalog_buy"), 1);
     }
-    assert.deepEqual(["search", "lookup", "buy"].map((method) => count("frontend-1", `frontend_${method}`)), [1, 1, 3]);
+    assert.deepEqual(
+      ["search", "lookup", "buy"].map((method) => count("frontend-1", `frontend_${method}`)),
+      [1, 1, 3],
+    );
     assert.equal(count("order-1", "order_buy") + count("order-2", "order_buy"), 3);
     rmSync(join(tiers.directory, "frontend-1", "times"), { recursive: true });
     await tiers.assertReplies("frontend-1", buy(2));

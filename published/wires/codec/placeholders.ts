@@ -159,7 +159,8 @@ export const placeholders: Readonly<Record<string, Placeholder>> = {
   /** Pygmy's two servers of a tier count from 0. */
   index: {
     write: ({ id }) => Number(id) - 1,
-    read: (value) => (typeof value === "string" && /^\d$/.test(value) ? { id: Number(value) + 1 } : undefined),
+    read: (value) =>
+      typeof value === "string" && /^\d$/.test(value) ? { id: Number(value) + 1 } : undefined,
   },
   yes: oneOf(1, true),
   no: oneOf(0, false, null, undefined),

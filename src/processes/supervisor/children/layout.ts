@@ -362,7 +362,17 @@ export function buildCourseConfigs(
   const [orders, catalogs] = [addressesOf("order"), addressesOf("catalog")];
   const frontend = present(addressesOf("frontend")[0], "the front-end");
   const timesDirectory = join(directory, "times");
-  const common = { log: "course", protocol, isExact, cluster, orders, catalogs, market, cache, timesDirectory } as const;
+  const common = {
+    log: "course",
+    protocol,
+    isExact,
+    cluster,
+    orders,
+    catalogs,
+    market,
+    cache,
+    timesDirectory,
+  } as const;
   return tiers.map(({ role, name, id }) =>
     role === "frontend"
       ? { ...common, role, name, id, listen: frontend, ...(dialect && { dialect }), ...(redis && { redis }) }
