@@ -41,6 +41,8 @@ export type ProcessRow = ClusterStatus["processes"][number];
 
 /** How to start a test market. An omitted option has the default of `bazaar up`. */
 export interface MarketOptions {
+  /** The public port, if an address file fixes it. By default, a free one is chosen. */
+  readonly port?: number;
   /** Runs the whole market in one process, whose startup costs about a third as much as a cluster's. */
   readonly standalone?: boolean;
   readonly orders?: number;
@@ -158,7 +160,7 @@ export class Market {
     this.#options = options;
     this.#timeline = undefined;
     const started = performance.now();
-    const port = this.#url === "" ? await publicPorts.choose(internalHost) : this.port;
+    const port = this.#url === "" ? (options.port ?? (await publicPorts.choose(internalHost))) : this.port;
     const words = [
       options.entry ?? bazaarScriptPath,
       "up",

@@ -268,6 +268,20 @@ test("`bazaar demo` runs from the installed package", async () => {
   );
 });
 
+test("the client that a published system prints at its start runs from the installed package", async () => {
+  const own = new Terminal("empty");
+  try {
+    const up = await own.startMarket(
+      `'${join(terminal.directory, installedBazaar)}' up --protocol toystore --port 0 --console off`,
+    );
+    const client = /^client +(.+)/m.exec(up.said.stdout)?.[1];
+    assert.match(client ?? "", /node_modules\/bazaar\/published\/client\.mjs/);
+    assert.match(await own.run(`${client} --p 1 --rounds 2`), /^Confirmed orders: 2\./m);
+  } finally {
+    own.close();
+  }
+});
+
 test("`bazaar playground --out` writes the page from the installed package, and refuses to overwrite an unrelated file", async () => {
   const command = `${installedBazaar} playground --out`;
   const [address = ""] = /file:\S+/.exec(await terminal.run(`${command} 'my site/#1.html'`)) ?? [];

@@ -8,9 +8,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isAlive } from "../../lab/harness/processes.ts";
+import { hasExited, isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { byDepth, isQuickRun, longTest } from "../../src/lib/depth.test-support.ts";
+import { isFullDepth } from "./market.test-support.ts";
 import { root, signalProcessGroup, Terminal } from "./terminal.test-support.ts";
 
 const installCommandPrefix = "npm ci && ";
@@ -32,7 +33,49 @@ async function assertPortFree(port: number): Promise<void> {
   await once(server, "close");
 }
 
-test("the README's quick start does what it says", async (t) => {
+/** Runs the commands of the first section, row by row, and leaves their data in the terminal's folder. */
+async function runPublishedSystems(terminal: Terminal): Promise<void> {
+  const readme = readFileSync(join(root, "README.md"), "utf8");
+  const section = /^## Four published systems\n([\s\S]*?)^## Quick start/m.exec(readme)?.[1] ?? "";
+  const [install, ...commands] = Array.from(
+    section.matchAll(/`((?:npm|node) [^`]+)`/g),
+    ([, line = ""]) => line,
+  );
+  assert.deepEqual(
+    [install, commands.length],
+    ["npm ci", 14],
+    "the README's commands are others: adapt this test to them",
+  );
+  const runUntil = async (line: string, ready: RegExp, use?: () => Promise<void>): Promise<void> => {
+    const { child, said } = terminal.spawnCommand(line);
+    const ended = once(child, "close");
+    try {
+      await eventually(
+        `the start of \`${line}\``,
+        () => ready.test(said.stdout) || hasExited(child),
+        recoveryTimeoutMs,
+      );
+      assert.match(said.stdout, ready, said.stderr);
+      await use?.();
+    } finally {
+      signalProcessGroup(child, "SIGINT");
+      await ended;
+    }
+  };
+  while (commands.length > 2) {
+    const [published = "", client, safe = ""] = commands.splice(0, 3);
+    for (const start of [published, safe])
+      await runUntil(start, /^ready in .*\n(.*\n)*client /m, async () =>
+        assert.match(await terminal.run(client), /^Confirmed orders: .* Problems: 0\.$/m),
+      );
+  }
+  const [tier = "", demo] = commands;
+  await runUntil(tier, /listens on/);
+  // demo.test.ts plays the scenarios at every depth.
+  if (isFullDepth) await terminal.run(demo, 5 * recoveryTimeoutMs);
+}
+
+test("the README's commands do what it says, in their order and in one folder", async (t) => {
   const blocks = readmeCommandBlocks();
   const counts = blocks.map((lines) => lines.length);
   assert.deepEqual(counts, [1, 1, 2, 3, 2], "the README's commands are others: adapt this test to them");
@@ -42,6 +85,8 @@ test("the README's quick start does what it says", async (t) => {
   await assertPortFree(Number([...ports][0]));
   const terminal = new Terminal();
   t.after(() => terminal.close());
+
+  if (!isQuickRun) await runPublishedSystems(terminal);
 
   assert.ok(start.startsWith(installCommandPrefix), start);
   let up = await terminal.startMarket(start.slice(installCommandPrefix.length));
@@ -58,6 +103,12 @@ test("the README's quick start does what it says", async (t) => {
     await pressCtrlC();
     up = await terminal.startMarket(restart);
   }
+  if (!isQuickRun)
+    await eventually(
+      "the highest id leads",
+      async () => (await terminal.status()).leader === "order-3",
+      recoveryTimeoutMs,
+    );
   const before = await terminal.status();
 
   assert.equal((await terminal.curl(order[0])).data?.order_number, 1);
@@ -81,6 +132,12 @@ test("the README's quick start does what it says", async (t) => {
       recoveryTimeoutMs,
     );
   await awaitRecovery(1);
+  if (!isQuickRun)
+    await eventually(
+      "the highest id leads again",
+      async () => (await terminal.status()).leader === before.leader,
+      recoveryTimeoutMs,
+    );
 
   // At the default test depth, add a rate limit, so that `bazaar shop` does not saturate the CPU for ten seconds.
   const pace = byDepth("", " --rate 50", "");

@@ -50,7 +50,7 @@ export class Terminal {
     this.data = join(this.directory, data);
     if (folder === "project") {
       copyFileSync(join(root, "package.json"), join(this.directory, "package.json"));
-      for (const name of ["bin", "scripts", "node_modules"])
+      for (const name of ["bin", "published", "scripts", "node_modules"])
         symlinkSync(join(root, name), join(this.directory, name));
     }
     // Also clean up on a signal. When a test file times out, the test runner kills it with a signal, and `after` hooks

@@ -63,8 +63,8 @@ for (const [system, { frontEnd, backEnds }] of Object.entries(systems))
           assert.match(listeners, new RegExp(` 127.0.0.1:${port} `));
         const client = present(/^client +(.+)/m.exec(tiers.output(system))?.[1], "the client's command");
         assert.match(client, new RegExp(`http://127.0.0.1:${frontEnd}\\b`));
-        const report = await shell(client);
-        assert.match(report, /^[1-9]\d* orders? placed/m);
+        const report = await shell(`${client} --p 1`);
+        assert.match(report, /^Confirmed orders: [1-9]/m);
         assert.doesNotMatch(report, /-> 5\d\d/);
         if (system === "asterix")
           await t.test("a leader that is cut off is replaced", () => cutLeader(shell));

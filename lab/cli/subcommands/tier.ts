@@ -85,6 +85,13 @@ function readOwnClusterFile(directory: string, system: DialectName): ClusterFile
   );
 }
 
+/** `data-SYSTEM` was the default of earlier versions, and stays so if it holds this system's tiers. */
+function defaultDirectory(system: DialectName): string {
+  const stored = readClusterFile(resolve(`data-${system}`));
+  const isBazaars = stored?.kind === "valid" && stored.file.engine !== "course";
+  return stored === undefined || isBazaars ? `data-${system}-tiers` : `data-${system}`;
+}
+
 /** Opens or creates the data directory, and locks the part of it that belongs to the tier `name`. */
 async function openDirectory(
   directory: string,
@@ -147,7 +154,7 @@ export async function run(
   const system = parseOperand("system", systemName, dialectNames);
   const role = parseOperand("role", roleName, roles);
   requireCacheTakesEffect(role, flags.cache);
-  const directory = resolve(flags.data ?? `data-${system}`);
+  const directory = resolve(flags.data ?? defaultDirectory(system));
   const stored = readOwnClusterFile(directory, system);
   const addresses = await readAddressFile(flags.addresses, system, (stored ?? courseServers(system)).orders);
   const ofRole = addresses.tiers.filter((tier) => tier.role === role);

@@ -9,7 +9,10 @@ export const tier = subcommand({
   flags: {
     exact: toggle("reply and number orders as the authors' original system does; asterix then uses PyRO"),
     addresses: text("FILE", "where the tiers listen (default: on 127.0.0.1, at the published ports)"),
-    data: text("DIR", "data directory, which the tiers of one machine may share (default: data-SYSTEM)"),
+    data: text(
+      "DIR",
+      "data directory, which the tiers of one machine may share (default: data-SYSTEM-tiers, or data-SYSTEM if tiers have used it)",
+    ),
     market: text(
       "NAME|FILE",
       "what the market sells, as for `up`; give all tiers the same value (default: as in the data directory, or the system's own)",

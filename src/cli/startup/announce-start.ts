@@ -15,7 +15,7 @@ import { courseServers, describeExternalTier } from "../../protocol/course.ts";
 import { ignoresAuthorityVariable } from "../../replication/external/port/engine-url.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
-import { courseWarnings, exactSystemHints } from "./course-flags.ts";
+import { courseWarnings, publishedSystemHints } from "./course-flags.ts";
 import { describeAccess, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
 import type { UpOutput } from "./up-output.ts";
 
@@ -233,7 +233,11 @@ export async function announceReady(
       ? undefined
       : item && url + pathOf(encodeURIComponent(item.name));
   const example = target && `\ntry         curl ${/[?'()*![]/.test(target) ? quoteForShell(target) : target}`;
-  output.announce("ready", message + (example ?? "") + exactSystemHints(flags, url), { message, url });
+  output.announce(
+    "ready",
+    message + (example ?? "") + publishedSystemHints(flags, url, cluster.file.market),
+    { message, url },
+  );
 }
 
 /**

@@ -1,10 +1,14 @@
 /** What `--protocol`, `--log course`, `--exact` and `--addresses` imply for the other flags of `up`. */
+import { relative, sep } from "node:path";
+import { fileURLToPath } from "node:url";
 import { dialects } from "../../api/dialects/all.ts";
 import { featureSettings } from "../../app/operation.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
+import { programFolder } from "../../lib/module-url.ts";
 import { formatAddress } from "../../lib/net/address.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { readCourseClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import {
   type CourseAddresses,
@@ -23,6 +27,9 @@ const ignoredSettings: ReadonlySet<string> = new Set([
   ..."host-name host-address host-ports no-token BAZAAR_TOKEN".split(" "),
   ...featureSettings.filter(({ isIgnorable }) => isIgnorable).map(({ flag }) => flag),
 ]);
+
+/** How many items of another market the printed command of the client names. */
+const hintedItemsMax = 3;
 
 interface CourseChoice<Flags> {
   readonly flags: Flags;
@@ -99,7 +106,12 @@ async function readAddresses(
 ): Promise<CourseAddresses | undefined> {
   if (flags.addresses === undefined && !flags.exact) return undefined;
   const orders = readCourseClusterFile(flags.data)?.orders ?? flags.orders ?? courseServers(protocol).orders;
-  const addresses = await (await loadLab()).readAddresses(flags.addresses, protocol, Number(orders), flags.catalogs);
+  const addresses = await (await loadLab()).readAddresses(
+    flags.addresses,
+    protocol,
+    Number(orders),
+    flags.catalogs,
+  );
   if (flags.addresses === undefined) return { tiers: placeFrontend(addresses.tiers, flags, given) };
   if (addresses.tiers.some(({ isExternal }) => !isExternal)) return addresses;
   throw usageFailure(`${flags.addresses} marks every tier as "mine", so \`up\` has nothing to start.`);
@@ -159,13 +171,25 @@ export function courseWarnings({
   return [unsafe, `--dialect ${dialect} does not change the protocol. ${advice}`];
 }
 
-/** Returns the lines that say how to run the client of a system that was started with `--exact`, and how to watch it. */
-export function exactSystemHints({ exact, protocol, data }: FlagsOf<"up">, url: string): string {
-  if (!exact) return "";
-  const command = (subcommand: string): string => commandToType(subcommand, process.env);
-  const mode = protocol === "pygmy" ? " --mode mixed" : "";
-  return (
-    `\nclient      ${command("shop")} --dialect ${protocol} --url ${quoteForShell(url)}${mode} --clients 1 --iterations 20 --verbose` +
-    `\nfollow it   ${command("watch")} --requests --data ${quoteForShell(data)}`
-  );
+/** Returns the lines that say how to run a published system's client, and with `--exact`, how to watch the system. */
+export function publishedSystemHints(
+  { dialect, exact, data }: FlagsOf<"up">,
+  url: string,
+  market: Pick<MarketDefinition, "name" | "items">,
+): string {
+  if (dialect === undefined) return "";
+  const path = fileURLToPath(new URL("published/client.mjs", programFolder));
+  const words = [
+    "node",
+    path.startsWith(process.cwd() + sep) ? relative(".", path) : path,
+    dialect,
+    "--url",
+    url,
+  ];
+  // The client knows only the items of the system's own market. Pygmy's routes take a book's id.
+  if (market.name !== dialects[dialect].market)
+    for (const [i, { name }] of market.items.slice(0, hintedItemsMax).entries())
+      words.push("--item", dialect === "pygmy" ? `${i + 1}` : name);
+  const watch = `\nfollow it   ${commandToType("watch", process.env)} --requests --data ${quoteForShell(data)}`;
+  return `\nclient      ${words.map(quoteForShell).join(" ")}${exact ? watch : ""}`;
 }
