@@ -111,8 +111,10 @@ test("the client reports its order when two leaders have given one number to two
     );
   };
   await leads("order-2");
+  let queries = 0;
   const { url } = await openRelay(t, market, async (_, path) => {
-    if (path !== "/orders/0") return;
+    // The client repeats its query until the front-end has chosen the old leader again.
+    if (path !== "/orders/0" || ++queries > 1) return;
     await market.resume("order-3");
     assert.deepEqual(await (await other).json(), { data: { order_number: 0 } });
     await market.killAndKeepDown("order-2");
