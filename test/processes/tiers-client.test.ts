@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -31,7 +31,7 @@ async function openRelay(
   before: (method: string, path: string) => Promise<void>,
 ) {
   const statuses: number[] = [];
-  const server = createServer(async (request, response) => {
+  const relay = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method = "", url = "" } = request;
     const body = await text(request);
     await before(method, url);
@@ -41,7 +41,8 @@ async function openRelay(
     });
     statuses.push(reply.status);
     response.writeHead(reply.status).end(await reply.text());
-  }).listen(0, "127.0.0.1");
+  };
+  const server = createServer((request, response) => void relay(request, response)).listen(0, "127.0.0.1");
   t.after(() => server.close());
   await once(server, "listening");
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, statuses };
