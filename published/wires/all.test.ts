@@ -58,13 +58,16 @@ const fieldsByKind: Record<string, Record<string, fc.Arbitrary<unknown>>> = {
   search: { topic: name },
   "invalidate-topic": { topic: name },
   update: { change, isChecked: fc.constantFrom(true, undefined) },
-  copy: { change, number: count },
+  copy: { change, number: count, origin: id },
   resync: { fileTimeMs: count },
   query: { number: count },
   record: { order },
   missed: { after: count, limit: fc.constant(7) },
   item: { item },
-  items: { items: fc.array(item, { maxLength: 3 }), lastChange: count },
+  items: {
+    items: fc.array(item, { maxLength: 3 }),
+    lastChanges: fc.array(count, { minLength: 1, maxLength: 3 }),
+  },
   traded: { number: count, changedPriceMinor: fc.option(count, absent) },
   order: { order },
   // A log gives each number once, in rising order.
