@@ -75,8 +75,7 @@ const scenarios: Readonly<Record<string, LoadScenario>> = isFullDepth
       },
       "while leadership is transferred": {
         ...baseLoad,
-        faults: { "killed leader": 1 },
-        awaitsTransfers: true,
+        faults: { "disturbed transfer": 2 },
       },
       "at the public port, while catalogs and front-ends die": {
         ...baseLoad,
