@@ -106,6 +106,8 @@ export class Shoppers {
   #errorsLastExpectedAt = 0;
   #ordersInFinishedRounds = 0;
   #seed = 1;
+  /** A published system is judged by what its tiers hold (ui/model/tier-verdicts.ts), so its shoppers only shop. */
+  #isPublished = false;
 
   constructor(options: ShopperOptions) {
     this.#options = options;
@@ -141,6 +143,7 @@ export class Shoppers {
     }
     if (frame.kind !== "status") return;
     const { cluster } = frame;
+    this.#isPublished = cluster.engine === "course";
     if (areClientErrorsExpected(cluster)) this.#errorsLastExpectedAt = frame.at;
     const replicas = cluster.processes.filter(
       ({ role, membership }) => role === "order" && membership !== "none",
@@ -221,10 +224,14 @@ export class Shoppers {
     });
     this.#activeShoppingRuns.add(shop);
     try {
-      const [report, repeated] = await Promise.all([shop.done, this.#sendDuplicateOrders(items)]);
+      const [report, repeated] = await Promise.all([
+        shop.done,
+        this.#sendDuplicateOrders(this.#isPublished ? [] : items),
+      ]);
       this.#activeShoppingRuns.delete(shop);
       this.#ordersInFinishedRounds += report.ordersPlaced;
-      await this.#checkRoundAndPublish(record, report, repeated, begunAt);
+      if (this.#isPublished) this.#publishNotice("");
+      else await this.#checkRoundAndPublish(record, report, repeated, begunAt);
     } finally {
       this.#activeShoppingRuns.delete(shop);
     }

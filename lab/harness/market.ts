@@ -504,7 +504,11 @@ export class Market {
    */
   describe(): string {
     const logs = join(this.#currentData, "logs");
-    const files = existsSync(logs) ? readdirSync(logs).sort() : [];
+    const files = existsSync(logs)
+      ? readdirSync(logs)
+          .filter((name) => name.includes(".log"))
+          .sort()
+      : [];
     const ends = files.map((name) => {
       const lines = readFileSync(join(logs, name), "utf8").trimEnd().split("\n");
       return [`${name}:`, ...lines.slice(-logLinesShown)].join("\n  ");

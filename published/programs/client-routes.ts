@@ -17,6 +17,7 @@ import type { Codecs } from "../wires/all.ts";
 import { describeRoute, type WireRequest } from "../wires/codec/http-codec.ts";
 import { spacedJson, tryParseJson } from "../wires/codec/template.ts";
 import { error } from "../wires/codec/wire.ts";
+import { type AnswerRecord, knownPath } from "./answer-record.ts";
 import type { ClientRoutes } from "./tier-server.ts";
 import type { TransportOptions } from "./transport.ts";
 
@@ -47,6 +48,7 @@ async function answerExactly(
 export function clientRoutes(
   frontEnd: FrontEnd,
   handle: Handler,
+  record: AnswerRecord,
   { name, protocol, dialect, orders }: CourseFrontendConfig,
   market: MarketDefinition,
   { codecs, isExact, times, emit }: TransportOptions,
@@ -63,21 +65,33 @@ export function clientRoutes(
     cluster,
   });
   const adapted = dialect === undefined ? apiRoute(api) : dialectRoute(dialect, api, frontEnd, market);
+  const documented = isExact ? wire.clients.map(describeRoute) : dialect && dialectLines(dialect);
+  const lines = [...(documented ?? []), ...api.lines];
+  const routeWords = new Set([
+    ...lines.join(" ").split(/[ /?=&]/),
+    "leader",
+    "cluster",
+    "livez",
+    "readyz",
+    "topic",
+  ]);
   let requestCount = 0;
 
   const answer: ClientRoutes["answer"] = (http) => {
     const request = traceId(name, ++requestCount);
     const isDocumented = isExact && !http.url.startsWith("/api/");
     return times.measure(request, async () => {
-      emit({ kind: "request-received", request });
+      const line = `${http.method} ${knownPath(http.url, routeWords, items)}`;
+      emit({ kind: "request-received", request, line });
+      record.begin(request);
       const { reply, route, reason } = await (isDocumented
         ? answerExactly(handle, codecs, http, request)
         : adapted(http.method, http.url, tryParseJson(http.body), new Trace(emit, request)));
       emit({ kind: "request-answered", request, route, status: reply.status, reason });
+      record.end(request, { line, status: reply.status, reason });
       const closes = isDocumented && dialects[protocol].connection === "closed";
       return closes ? { ...reply, headers: { ...reply.headers, connection: "close" } } : reply;
     });
   };
-  const lines = isExact ? wire.clients.map(describeRoute) : dialect && dialectLines(dialect);
-  return { lines: [...(lines ?? []), ...api.lines], answer };
+  return { lines, answer };
 }

@@ -21,6 +21,7 @@ import { FrontEnd } from "../tiers/frontend.ts";
 import { OrderReplica } from "../tiers/order.ts";
 import { pingTimeoutMs } from "../tiers/router.ts";
 import { type Codecs, createCodecs } from "../wires/all.ts";
+import { AnswerRecord } from "./answer-record.ts";
 import { clientRoutes } from "./client-routes.ts";
 import { openDiskFiles } from "./disk-files.ts";
 import { TierLinks } from "./tier-links.ts";
@@ -78,7 +79,9 @@ class ProcessContext {
   /** Makes `handle` write the durations of its requests to files, if the system does so. */
   timed(handle: Handler): Handler {
     const directory = this.#timesDirectory;
-    return directory === undefined ? handle : withTimeFiles(handle, this.transport.role, directory, this.emit);
+    return directory === undefined
+      ? handle
+      : withTimeFiles(handle, this.transport.role, directory, this.emit);
   }
 
   /** Links to each of these servers but this process itself, by id. */
@@ -139,7 +142,17 @@ export async function startCourseCatalog(
   const files = openDiskFiles(config.directory);
   const frontEnd = config.cache === 0 ? undefined : outgoing.link("frontend", config.frontend);
   const twins = [...context.links("catalog", config.catalogs).values()];
-  const catalog = new Catalog({ id: config.id, design, rules, files, codecs, frontEnd, twins, emit, onTrade });
+  const catalog = new Catalog({
+    id: config.id,
+    design,
+    rules,
+    files,
+    codecs,
+    frontEnd,
+    twins,
+    emit,
+    onTrade,
+  });
   await context.start(async () => {
     await context.listen(context.timed(catalog.handle));
     await context.waitFor(twins, "file-time");
@@ -149,7 +162,7 @@ export async function startCourseCatalog(
   const restockMs = config.id === 1 && rules.restock && rules.restock.everyTicks * 1_000;
   const restocks = restockMs ? setInterval(() => void catalog.restock(), restockMs) : undefined;
   return {
-    status: () => ({ rssBytes: residentBytes() }),
+    status: () => ({ contents: catalog.inspect(), rssBytes: residentBytes() }),
     stop: async () => {
       clearInterval(restocks);
       context.close();
@@ -205,9 +218,26 @@ export async function startCourseFrontend(
     context.links("catalog", config.catalogs),
   ];
   const cache = await openCache(config, context);
-  const frontEnd = new FrontEnd({ design, items: context.codecs.items, orders, catalogs, cache, emit });
+  const record = new AnswerRecord();
+  const frontEnd = new FrontEnd({
+    design,
+    items: context.codecs.items,
+    orders,
+    catalogs,
+    cache,
+    emit,
+    onReply: record.noteReply,
+  });
   const { router } = frontEnd;
-  const clients = clientRoutes(frontEnd, context.timed(frontEnd.handle), config, market, transport, () => host.cluster());
+  const clients = clientRoutes(
+    frontEnd,
+    context.timed(frontEnd.handle),
+    record,
+    config,
+    market,
+    transport,
+    () => host.cluster(),
+  );
   await context.start(async () => {
     // Only Pygmy's catalogs have a route for pings.
     const pinged = [...(design.replicates === "catalogs" ? catalogs.values() : []), ...orders.values()];
@@ -228,6 +258,7 @@ export async function startCourseFrontend(
     status: () => ({
       ...(router.leader !== undefined && { leader: router.leader }),
       cache: cache.counts,
+      contents: { cache: cache.inspect?.(), clients: record.answers },
       rssBytes: residentBytes(),
     }),
     stop: async () => {

@@ -12,21 +12,21 @@ export type Emit = (event: ProcessEvent) => void;
 /** One process's part of a client's request. Without an id, it stands for background work, such as a heartbeat. */
 export class Trace {
   readonly #emit: Emit;
-  readonly #id: string | undefined;
+  readonly id: string | undefined;
 
   constructor(emit: Emit, id?: string) {
     this.#emit = emit;
-    this.#id = id;
+    this.id = id;
   }
 
   log(text: string): void {
-    this.#emit({ kind: "course-step", text, ...(this.#id !== undefined && { request: this.#id }) });
+    this.#emit({ kind: "course-step", text, ...(this.id !== undefined && { request: this.id }) });
   }
 
   /** Sends a request as a part of this trace. Rejects with `NoAnswer` if no reply arrives in time. */
   async ask(link: Link, request: Request, withinMs?: number): Promise<Reply> {
     try {
-      return await link.ask({ ...request, ...(this.#id !== undefined && { trace: this.#id }) }, withinMs);
+      return await link.ask({ ...request, ...(this.id !== undefined && { trace: this.id }) }, withinMs);
     } catch (error) {
       if (error instanceof NoAnswer)
         this.log(`gets ${error instanceof FailedAnswer ? "an error" : "no answer"} from ${link.name}`);

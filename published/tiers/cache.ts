@@ -1,6 +1,7 @@
 /** The front-end's cache in the published protocols. It keeps a reply until it is invalidated, evicted or expired. */
 
 import type { Design } from "../../src/protocol/designs.ts";
+import { type CachedReply, contentsLimits, type TierContents } from "../../src/protocol/tier-contents.ts";
 import type { Reply } from "../protocol/messages.ts";
 import { type Emit, Trace } from "../protocol/trace.ts";
 
@@ -29,6 +30,8 @@ export interface CacheStore {
   get(key: string, trace: Trace, load: () => Promise<Reply>): Promise<Reply>;
   /** Drops an entry, and resolves to whether it was cached. Rejects with `NoAnswer` if Redis is down. */
   invalidate(key: string, trace: Trace): Promise<boolean>;
+  /** Shows the entries to the console, without counting that as a use. A cache in Redis cannot. */
+  inspect?(): TierContents["cache"];
   close(): void;
 }
 
@@ -84,6 +87,19 @@ export class Cache implements CacheStore {
     return true;
   }
 
+  inspect(): TierContents["cache"] {
+    const first: CachedReply[] = [];
+    for (const { answer } of this.#entries.values()) {
+      const all = answer.kind === "items" ? answer.items : answer.kind === "item" ? [answer.item] : [];
+      const topic = answer.kind === "items" ? all[0]?.topic : undefined;
+      const items = all
+        .slice(0, contentsLimits.itemsPerEntry)
+        .map(({ name, quantity }) => ({ name, quantity }));
+      if (first.push({ topic, items }) === contentsLimits.cacheEntries) break;
+    }
+    return { size: this.#entries.size, first };
+  }
+
   /** Empties the cache, which ends its timers. */
   close(): void {
     for (const key of this.#entries.keys()) this.#remove(key);
@@ -123,7 +139,9 @@ export class Cache implements CacheStore {
   #contents(): string {
     const shown = [...this.#entries]
       .slice(-loggedEntriesMax)
-      .map(([key, { answer }]) => (answer.kind === "item" ? `${key}: ${answer.item.quantity}` : entryName(key, answer)));
+      .map(([key, { answer }]) =>
+        answer.kind === "item" ? `${key}: ${answer.item.quantity}` : entryName(key, answer),
+      );
     const more = this.#entries.size - shown.length;
     return `the cache is [${[...(more > 0 ? [`${more} more`] : []), ...shown].join(", ")}]`;
   }

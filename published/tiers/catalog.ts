@@ -8,6 +8,7 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { Design } from "../../src/protocol/designs.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
+import { contentsLimits, type TierContents } from "../../src/protocol/tier-contents.ts";
 import {
   type CourseItem,
   type Handler,
@@ -55,6 +56,8 @@ export class Catalog {
   readonly #items = new Map<string, CourseItem>();
   readonly #loaded = Promise.withResolvers<void>();
   #isLoaded = false;
+  /** Only `inspect` reads these names. */
+  #changedLast: readonly string[] = [];
   /** The number of this catalog's last change. It begins at the time in microseconds, so it also rises over a restart. */
   #lastChange = Date.now() * 1_000;
   /** For each catalog, at its id minus 1: its changes up to this number were in the state that this one copied at its start. */
@@ -148,7 +151,8 @@ export class Catalog {
       case "copy": {
         const { change, number = Number.POSITIVE_INFINITY, origin = 0 } = request;
         const item = this.#items.get(change.name);
-        if (item !== undefined && number <= (this.#copiedChanges[origin - 1] ?? 0)) return { kind: "item", item };
+        if (item !== undefined && number <= (this.#copiedChanges[origin - 1] ?? 0))
+          return { kind: "item", item };
         // A change that came from a twin is not forwarded again, or the catalogs would pass it back and forth for ever.
         return await this.#change(change, [], trace, request);
       }
@@ -156,6 +160,18 @@ export class Catalog {
         throw new NoAnswer(`a catalog does not handle ${request.kind} requests`);
     }
   };
+
+  /** Shows the stock to the console. Of many items, those that changed last are the ones that may be stale elsewhere. */
+  inspect(): TierContents {
+    const names = new Set<string>();
+    for (const name of this.#items.keys()) if (names.add(name).size === contentsLimits.items) break;
+    for (const name of this.#changedLast) names.add(name);
+    const items = [...names].map((name) => ({
+      name,
+      quantity: present(this.#items.get(name), name).quantity,
+    }));
+    return { stock: { size: this.#items.size, items } };
+  }
 
   /** Logs the stock, as the toy store's catalog does, and refills the items that are sold out. */
   async restock(): Promise<void> {
@@ -199,9 +215,17 @@ export class Catalog {
    * Changes an item, invalidates the front-end's cache, and forwards the change to `twins`. A lost invalidation is not
    * sent again, and neither is a lost change. `copy` is the request with which a twin has forwarded the change.
    */
-  async #change(change: ItemChange, twins: readonly Link[], trace: Trace, copy?: Extract<Request, { kind: "copy" }>): Promise<Reply> {
+  async #change(
+    change: ItemChange,
+    twins: readonly Link[],
+    trace: Trace,
+    copy?: Extract<Request, { kind: "copy" }>,
+  ): Promise<Reply> {
     const { name, delta, traded, priceMinor } = change;
-    const { id, design: { invalidates } } = this.#dependencies;
+    const {
+      id,
+      design: { invalidates },
+    } = this.#dependencies;
     if (!this.#items.has(name)) return refusal("item-not-found");
     if (invalidates === "before the write") await this.#invalidate(name, trace);
     const old = present(this.#items.get(name), name);
@@ -212,8 +236,13 @@ export class Catalog {
       priceMinor: priceMinor ?? old.priceMinor,
     };
     this.#items.set(name, item);
+    this.#changedLast = [...this.#changedLast.filter((other) => other !== name), name].slice(
+      -contentsLimits.items,
+    );
     const number = ++this.#lastChange;
-    this.#lastChanges = this.#lastChanges.map((last, i) => i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last);
+    this.#lastChanges = this.#lastChanges.map((last, i) =>
+      i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last,
+    );
     await this.#save();
     if (delta !== 0) trace.log(`changes the stock of "${name}" from ${old.quantity} to ${item.quantity}`);
     if (priceMinor !== undefined) trace.log(`changes the price of "${name}"`);
@@ -250,7 +279,8 @@ export class Catalog {
       this.#lastChanges = this.#copiedChanges;
       return reply.items;
     }
-    if (twins.length > 0) log(`gets nothing from ${twins.map(({ name }) => name).join(" or ")}, and keeps its own items`);
+    if (twins.length > 0)
+      log(`gets nothing from ${twins.map(({ name }) => name).join(" or ")}, and keeps its own items`);
     return undefined;
   }
 

@@ -3,8 +3,15 @@
  * to an order server. Its `Router` chooses the servers. It passes their replies back as they are.
  */
 
+import type { ClientRequestKind } from "../../src/protocol/tier-contents.ts";
 import type { MarketItems } from "../protocol/market-items.ts";
-import type { Handler, OrderRequest, Reply, Request } from "../protocol/messages.ts";
+import {
+  type Handler,
+  type OrderRequest,
+  orFailure,
+  type Reply,
+  type Request,
+} from "../protocol/messages.ts";
 import { Trace } from "../protocol/trace.ts";
 import { type CacheStore, itemKey, topicKey } from "./cache.ts";
 import { LeaderRouter } from "./leader-router.ts";
@@ -14,6 +21,8 @@ import type { Router, RouterDependencies } from "./router.ts";
 export interface FrontEndOptions extends RouterDependencies {
   readonly items: MarketItems;
   readonly cache: CacheStore;
+  /** Is told each reply to a client, for the console. */
+  readonly onReply?: (request: string, kind: ClientRequestKind, reply: Reply) => void;
 }
 
 export class FrontEnd {
@@ -65,25 +74,32 @@ export class FrontEnd {
   }
 
   item(name: string, trace: Trace): Promise<Reply> {
-    return this.cache.get(itemKey(name), trace, () => this.askCatalog({ kind: "look-up", name }, trace));
+    const load = (): Promise<Reply> => this.askCatalog({ kind: "look-up", name }, trace);
+    return this.#report("look-up", trace, this.cache.get(itemKey(name), trace, load));
   }
 
   search(topic: string, trace: Trace): Promise<Reply> {
     const load = (): Promise<Reply> => this.askCatalog({ kind: "search", topic }, trace);
-    return this.#options.design.cachesSearches ? this.cache.get(topicKey(topic), trace, load) : load();
+    const reply = this.#options.design.cachesSearches ? this.cache.get(topicKey(topic), trace, load) : load();
+    return this.#report("search", trace, reply);
   }
 
   order(wish: OrderRequest, trace: Trace): Promise<Reply> {
-    return this.router.ask({ kind: "trade", wish }, trace);
+    return this.#report("order", trace, this.router.ask({ kind: "trade", wish }, trace));
   }
 
   orderByNumber(number: number, trace: Trace): Promise<Reply> {
-    return this.router.ask({ kind: "query", number }, trace);
+    return this.#report("query", trace, this.router.ask({ kind: "query", number }, trace));
   }
 
   async askCatalog(request: Request, trace: Trace): Promise<Reply> {
     const catalog = this.router.nextCatalog();
     trace.log(`asks ${catalog.name}`);
     return await trace.ask(catalog, request);
+  }
+
+  async #report(kind: ClientRequestKind, { id }: Trace, reply: Promise<Reply>): Promise<Reply> {
+    if (id !== undefined) this.#options.onReply?.(id, kind, await orFailure(reply));
+    return await reply;
   }
 }

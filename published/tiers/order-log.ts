@@ -2,6 +2,7 @@
 
 import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
+import { contentsLimits, type OrderLogContents } from "../../src/protocol/tier-contents.ts";
 import type { CourseOrder } from "../protocol/messages.ts";
 import type { Emit } from "../protocol/trace.ts";
 import type { Codecs } from "../wires/all.ts";
@@ -45,6 +46,15 @@ export class OrderLog {
   /** A hash of the orders, which does not depend on their order in the file. */
   get hash(): string {
     return formatHash(this.#hash.value());
+  }
+
+  /** Shows the end of the log to the console. */
+  inspect(): OrderLogContents {
+    const numbers = Array.from({ length: contentsLimits.orders }, (_, i) => this.lastNumber - i);
+    const latest = numbers
+      .flatMap((number) => this.get(number) ?? [])
+      .map(({ number, name, side, quantity }) => ({ number, name, side, quantity }));
+    return { size: this.size, hash: this.hash, from: Math.min(...numbers), latest };
   }
 
   get(number: number): CourseOrder | undefined {

@@ -125,8 +125,10 @@ export class OrderReplica {
 
   get status(): Omit<ProcessStatus, "rssBytes"> {
     const orders = this.#log.size;
-    if (!this.#hasLeader) return { orders };
+    const contents = { log: this.#log.inspect() };
+    if (!this.#hasLeader) return { orders, contents };
     return {
+      contents,
       state: this.#leader === this.#dependencies.id ? "leader" : "follower",
       ...(this.#leader !== undefined && { leader: this.#leader }),
       orders,
@@ -173,7 +175,8 @@ export class OrderReplica {
     const { frontEnd, catalogs } = this.#dependencies;
     const turn = this.#hasLeader ? undefined : await trace.ask(frontEnd, { kind: "which-catalog" });
     const catalog = catalogs.get(turn?.kind === "server" ? turn.id : 1);
-    if (catalog === undefined) throw new NoAnswer("the front-end names a catalog that this server does not know");
+    if (catalog === undefined)
+      throw new NoAnswer("the front-end names a catalog that this server does not know");
     return catalog;
   }
 
@@ -269,7 +272,9 @@ export class OrderReplica {
     const own = this.#log.after(-1);
     await this.#log.replace(orders);
     const lost = own.filter((order) => !this.#log.has(order));
-    this.#logResync(`takes the newest log, that of ${peer.name}, with ${countWithNoun(missed.length, "missed order")}`);
+    this.#logResync(
+      `takes the newest log, that of ${peer.name}, with ${countWithNoun(missed.length, "missed order")}`,
+    );
     for (const order of missed) this.#logResync(`missed order ${order.number}: ${describeWish(order)}`);
     for (const { number } of lost) this.#logResync(`LOSES its order ${number}, which that log lacks`);
   }

@@ -11,6 +11,7 @@ import { type DebianTool, findProgram, installMissingTools } from "../debian-too
 import { backOffice } from "./back-office.ts";
 import { consoleCluster } from "./console-cluster.ts";
 import { consoleOrder } from "./console-order.ts";
+import { consolePublished } from "./console-published.ts";
 import { consoleTimeline } from "./console-timeline.ts";
 import { consoleTry } from "./console-try.ts";
 import { drop } from "./drop.ts";
@@ -23,6 +24,7 @@ const scenes: Readonly<Record<string, Scene>> = {
   "console-cluster": consoleCluster,
   "console-order": consoleOrder,
   "console-timeline": consoleTimeline,
+  "console-published": consolePublished,
   "back-office": backOffice,
   "office-unpaid": officeUnpaid,
   "office-refund": officeRefund,

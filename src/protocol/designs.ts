@@ -1,7 +1,7 @@
 /**
  * How the four published designs differ. Each value stands beside what the system's documents state, or beside the
  * word "silent" if they leave it open and the value is our choice. Their routes and files are in published/wires.
- * The tiers in published/ run these designs, and the console draws and judges by them.
+ * The tiers in published/ run these designs, and the console draws them.
  */
 import type { DialectName } from "./dialects.ts";
 

@@ -1,5 +1,6 @@
 /** The events that processes report to their supervisor. Features declare their own events elsewhere. */
 import { bad, type EventKind, good, notable, quiet } from "../lib/event.ts";
+import type { TierContents } from "./tier-contents.ts";
 
 /** A member of the Raft group. A learner receives the log, but does not vote or count in a majority yet. */
 export interface GroupMember {
@@ -154,4 +155,6 @@ export const processEvents = {
   "course-election": notable<{ text: string; leader?: number | null }>("election", ({ text }) => text),
   "course-heartbeat": notable<{ text: string }>("links", ({ text }) => text),
   "course-resync": good<{ text: string }>("recovery", ({ text }) => text),
+  /** Only Replay reads this event. It is in no log, and no watcher gets it. */
+  "course-contents": quiet<{ contents: TierContents }>("processes", "reports what it holds"),
 };

@@ -18,6 +18,7 @@ import type { ProcessMetrics, Sample } from "./metrics.ts";
 import type { GroupMember, processEvents, StateChange } from "./process-events.ts";
 import type { RequestEvent } from "./request-events.ts";
 import type { Restoration } from "./restoration.ts";
+import type { TierContents } from "./tier-contents.ts";
 
 /** The identity of a new replica, whose data directory is yet to be created. */
 export interface NewReplica {
@@ -260,6 +261,8 @@ export interface ProcessStatus {
   /** For a front-end that is draining, the number of connections with a request in progress. */
   readonly requests?: number;
   readonly cache?: CacheCounts;
+  /** Set by the tiers of a published system. */
+  readonly contents?: TierContents;
   readonly rssBytes: number;
 }
 

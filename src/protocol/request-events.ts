@@ -123,7 +123,11 @@ const requestAnsweredEvent: EventKind<RequestStep<RequestAnswered>> = {
 
 /** The events that report the steps of one traced request. */
 const requestStepEvents = {
-  "request-received": quiet<RequestStep>(requestTopic, "receives the request"),
+  /** A published front-end adds `line`: the method and the path, without the parts that it does not know. */
+  "request-received": quiet<RequestStep<{ line?: string }>>(
+    requestTopic,
+    ({ line = "the request" }) => `receives ${line}`,
+  ),
   "items-read": notable<RequestStep<ItemsRead>>(requestTopic, itemsReadText),
   "cache-evicted": notable<RequestStep<{ replies: Excerpt<ReadSummary> }>>(requestTopic, ({ replies }) => {
     return `cache full: evicts ${formatExcerpt(replies, summaryText)}, the least recently used`;

@@ -1,16 +1,17 @@
 /**
- * Draws kills, pauses and restarts for each system. Once a state has settled, the console's statements, live and in
- * Replay, must agree with the operating system and with what a client sees.
+ * Draws kills, pauses and restarts for each system, and for the published ones also cuts, heals and requests. Once a state
+ * has settled, the console's statements, live and in Replay, must agree with the operating system, with what a client was
+ * told, and with the tiers' files. Each published system begins with its typical faults, which a browser watches too.
  */
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { get } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { type TestContext, test } from "node:test";
+import { after, type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
+import type { Browser, Page } from "playwright-core";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
@@ -22,24 +23,51 @@ import { dialectNames } from "../../src/protocol/dialects.ts";
 import { judgeCluster } from "../../src/ui/model/judge-cluster.ts";
 import type { ObservedCluster } from "../../src/ui/model/observed-cluster.ts";
 import { clusterAfterEvents, type Recording } from "../../src/ui/model/recording.ts";
+import { type Finding, findInTiers, seenContents } from "../../src/ui/model/tier-findings.ts";
+import { judgeTierPromises } from "../../src/ui/model/tier-verdicts.ts";
 import { applyFrame, emptyViewState, type ViewState } from "../../src/ui/model/view-state.ts";
-import { startMarket } from "./market.test-support.ts";
+import {
+  assertAccessible,
+  collectPageErrors,
+  launchChromium,
+  skipWithoutChromium,
+} from "./browser.test-support.ts";
+import { registerCleanup, startMarket } from "./market.test-support.ts";
+import { initialQuantity, TierWitness, toys } from "./tier-witness.test-support.ts";
 
 const systems = ["bazaar", ...dialectNames] as const;
 type System = (typeof systems)[number];
 type Lives = Record<string, string>;
 
 interface OpenConsole {
+  readonly address: string;
   view(): ViewState;
   recording(): Promise<Recording>;
+}
+
+interface Trial {
+  readonly system: System;
+  readonly market: Market;
+  readonly page: OpenConsole;
+  readonly witness: TierWitness;
+  readonly lives: Lives;
+  readonly history: string[];
 }
 
 const drawnFaults = byDepth(2, 4, 20);
 /** The systems that also run beyond the 10,000 events of a recording, which is the costly part. */
 const floodedSystems = byDepth<readonly System[]>(["asterix"], ["asterix", "bazaar"], systems);
 const settleTimeoutMs = 60_000;
-const items = [{ name: "Tux", topic: "toys", price: 1, quantity: 100_000 }];
-const definition = { name: "toys", resource: "toys", currency: "USD", sides: ["buy", "sell"], items };
+/** Asterix's cache keeps an entry for this long. */
+const expiryMs = 10_000;
+
+function toyMarket(quantity: number): object {
+  const items = toys.map((name) => ({ name, topic: "toys", price: 1, quantity }));
+  return { name: "toys", resource: "toys", currency: "USD", sides: ["buy", "sell"], items };
+}
+
+let browser: Promise<Browser> | undefined;
+after(async () => (await browser)?.close());
 
 async function openConsole(t: TestContext, market: Market): Promise<OpenConsole> {
   const { origin, hash } = new URL(
@@ -58,6 +86,7 @@ async function openConsole(t: TestContext, market: Market): Promise<OpenConsole>
   t.after(() => stream.destroy());
   await eventually("the first sample", () => state.cluster && state.samples.at(-1), settleTimeoutMs);
   return {
+    address: `${origin}/${hash}`,
     view: () => state,
     recording: async () => (await (await fetch(`${origin}/api/recording`, { headers })).json()) as Recording,
   };
@@ -91,23 +120,14 @@ function livesByOperatingSystem(market: Market, names: readonly string[]): Lives
 }
 
 /** Whether orders must succeed in the end. Without this, a failover in progress would pass for a settled state. */
-function canSell(system: System, lives: Lives): boolean {
+function canSell(lives: Lives): boolean {
   const ready = (role: string): number =>
     Object.keys(lives).filter((name) => name.startsWith(role) && lives[name] === "ready").length;
-  return (
-    ready("frontend") > 0 &&
-    (system === "bazaar" ? ready("order") > 1 : ready("order") > 0 && ready("catalog") > 0)
-  );
+  return ready("frontend") > 0 && ready("order") > 1;
 }
 
-async function assertStatements(
-  system: System,
-  market: Market,
-  page: OpenConsole,
-  lives: Lives,
-  history: string,
-): Promise<void> {
-  const sells = canSell(system, lives);
+async function assertBazaarStatements({ market, page, lives, history }: Trial): Promise<void> {
+  const sells = canSell(lives);
   // A client that is not served cannot tell who leads. The console must still name no stopped process.
   const statements = (cluster: ObservedCluster): object => ({
     lives: Object.fromEntries(cluster.processes.map(({ name, life }) => [name, life])),
@@ -138,78 +158,269 @@ async function assertStatements(
   assert.deepEqual({ history, ...found }, { history, ...expected });
 }
 
+function findingText(finding: Finding): string {
+  switch (finding.kind) {
+    case "failing":
+      return `failing ${finding.of}`;
+    case "lost":
+      return `lost ${finding.order.number} ${finding.order.quantity} ${finding.order.name}`;
+    case "stale":
+    case "unequal-stock":
+      return `${finding.kind} ${finding.name}`;
+    default:
+      return Object.values(finding).join(" ");
+  }
+}
+
+const cachedItems = ({ processes }: ObservedCluster): readonly { name: string; quantity: number }[] =>
+  [...seenContents(processes, "cache").values()].flatMap(({ first }) => first.flatMap(({ items }) => items));
+
+/** What the console states about a published system, in the witness's notation. */
+function tierStatements(cluster: ObservedCluster): object {
+  const [clients] = seenContents(cluster.processes, "clients").values();
+  const logs = [...seenContents(cluster.processes, "log")].map(([name, { latest }]) => [
+    name,
+    Object.fromEntries(latest.map((order) => [order.number, `${order.quantity} ${order.name}`])),
+  ]);
+  const stock = [...seenContents(cluster.processes, "stock")];
+  return {
+    lives: Object.fromEntries(cluster.processes.map(({ name, life }) => [name, life])),
+    logs: Object.fromEntries(logs),
+    stock: Object.fromEntries(
+      stock.map(([name, { items }]) => [name, items.map(({ quantity }) => quantity)]),
+    ),
+    cache: cachedItems(cluster).map(({ name, quantity }) => `${name} ${quantity}`),
+    counts: clients && [clients.answered, clients.failed],
+    answers: (clients?.latest.slice(-3) ?? []).map(
+      ({ line, status, cache }) => `${line} ${status} ${cache === "hit"}`,
+    ),
+    findings: findInTiers(cluster).map(findingText).sort(),
+    broken: judgeTierPromises(cluster).flatMap(({ title, verdict }) => (verdict === "broken" ? [title] : [])),
+    hasAlarm: judgeCluster(cluster).outage !== undefined,
+    leader: cluster.leader,
+  };
+}
+
+async function assertTierStatements({ market, page, lives, history, witness }: Trial): Promise<void> {
+  const ready = Object.keys(lives).filter((name) => lives[name] === "ready");
+  const isServed = ready.includes("frontend-1");
+  let [found, expected]: [object, object] = [{}, {}];
+  let [named, isOutdated]: [string | undefined, boolean] = [undefined, true];
+  await poll(async () => {
+    // A heartbeat may have changed the leader.
+    if (isServed && isOutdated) named = (await witness.send("leader")).data.leader;
+    const askedAt = Date.now();
+    await eventually("a new status", () => (page.view().statuses.at(-1)?.at ?? 0) > askedAt, settleTimeoutMs);
+    const cluster = present(page.view().cluster, "a status");
+    // Without a front-end, no client can tell who leads. The console must still name no stopped process.
+    const leader = ready.find((name) => name === (isServed ? named : cluster.leader)) ?? null;
+    isOutdated = leader !== cluster.leader;
+    const cached = cachedItems(cluster).map(({ name }) => name);
+    const real = {
+      lives: livesByOperatingSystem(market, Object.keys(lives)),
+      ...witness.expect(ready, leader, cached),
+      leader,
+    };
+    const live = tierStatements(cluster);
+    const recording = isDeepStrictEqual(live, real) && (await page.recording());
+    found = {
+      live,
+      replay: recording && tierStatements(clusterAfterEvents(recording, recording.events.length)),
+    };
+    expected = { live: { ...real, lives }, replay: real };
+    return isDeepStrictEqual(found, expected);
+  }, settleTimeoutMs);
+  assert.deepEqual({ history, ...found }, { history, ...expected });
+}
+
 /** Causes events until Replay has dropped all earlier ones. A safe market logs no requests, but each change of its links. */
-async function displaceEvents(system: System, market: Market): Promise<void> {
+async function displaceEvents({ system, market, witness }: Trial): Promise<void> {
   const count = (): number => readLoggedEvents(join(market.data, "logs")).length;
   const cause = (): Promise<unknown> =>
     system === "bazaar"
       ? market.ask({ verb: "slow", name: "all", delayMs: 0, loss: 0 })
-      : once(
-          get(`${market.url}/api/toys/Tux`, (reply) => reply.resume()),
-          "close",
-        );
+      : witness.lookUp("Tux");
   for (let target = count() + 10_000, batch = 0; count() < target; batch++) {
     assert.ok(batch < 20, "the log does not grow");
     for (let round = 0; round < 70; round++) await Promise.all(Array.from({ length: 10 }, cause));
   }
 }
 
+const check = (trial: Trial): Promise<void> =>
+  trial.system === "bazaar" ? assertBazaarStatements(trial) : assertTierStatements(trial);
+
+async function act(
+  { market, lives, history, witness }: Trial,
+  action: "kill" | "restart" | "pause" | "resume" | "start",
+  name: string,
+): Promise<void> {
+  history.push(`${action} ${name}`);
+  if (action === "kill" || action === "restart") await market.killAndKeepDown(name);
+  if (action !== "kill") await market.ask({ verb: action === "restart" ? "start" : action, name });
+  if (name === "frontend-1" && (action === "kill" || action === "restart")) witness.forget();
+  lives[name] = action === "kill" ? "down" : action === "pause" ? "paused" : "ready";
+}
+
+async function cut({ market, history }: Trial, a: string, b: string): Promise<void> {
+  history.push(`cut ${a} ${b}`);
+  await market.ask({ verb: "cut", a, b, oneWay: false });
+}
+
+async function heal({ market, history }: Trial): Promise<void> {
+  history.push("heal");
+  await market.ask({ verb: "heal" });
+}
+
+/** Opens a screen in the browser, and waits for these texts. Does nothing without a browser. */
+type See = (screen: string, ...texts: readonly (string | RegExp)[]) => Promise<void>;
+
+/** The faults that each system's documents are about. */
+const typicalFaults: Partial<Record<System, (trial: Trial, see: See) => Promise<void>>> = {
+  async toystore(trial, see) {
+    const { witness } = trial;
+    await witness.lookUp("Tux");
+    await see("Timeline", "receives GET /api/toys/Tux");
+    await cut(trial, "catalog-1", "frontend-1");
+    await witness.order("Tux");
+    await heal(trial);
+    await check(trial);
+    await see("Tiers", "The cache is stale", /^100 stale$/);
+    await see("Promises", "Tux: the cache has 100, catalog-1 has 99.", /^0 of \d+ requests have failed/);
+    await cut(trial, "order-3", "catalog-1");
+    assert.equal((await witness.order("Fox")).status, 500);
+    await see("Processes", "The last order failed", "POST /api/orders got 500.");
+    await heal(trial);
+    await see("Replay", /^100 stale$/, "POST /api/orders got 500.");
+  },
+  // Two leaders give one number to two orders.
+  async asterix(trial, see) {
+    await cut(trial, "order-3", "followers");
+    await trial.witness.order("Tux", 4);
+    await act(trial, "pause", "order-3");
+    await heal(trial);
+    await trial.witness.order("Tux", 1);
+    await act(trial, "resume", "order-3");
+    await check(trial);
+    await see("Tiers", "buy 4 Tux differs", "buy 1 Tux differs");
+    await see("Processes", "The number 0 stands for different orders.", "The leader lacks a confirmed order");
+  },
+  async flask(trial, see) {
+    const { witness } = trial;
+    for (const leader of ["order-3", "order-2"]) {
+      await act(trial, "kill", leader);
+      await eventually("an order", async () => (await witness.order("Fox")).status === 200, settleTimeoutMs);
+    }
+    const failed = witness.answers.filter(({ status }) => status >= 500).length;
+    await see("Promises", `${failed} of ${witness.answers.length} requests have failed`);
+    for (const name of ["order-2", "order-3"]) await act(trial, "start", name);
+  },
+  async pygmy(trial, see) {
+    await cut(trial, "catalog-1", "catalog-2");
+    await trial.witness.order("Tux");
+    await heal(trial);
+    await check(trial);
+    await see("Tiers", "The catalogs differ", "Tux differs", /^200, buy 1 Tux$/);
+    await see("Promises", /^Tux: catalog-1 has (99, catalog-2 has 100|100, catalog-2 has 99)\.$/);
+  },
+};
+
+async function playTypicalFaults(t: TestContext, trial: Trial): Promise<void> {
+  const errors: string[] = [];
+  let tab: Page | undefined;
+  if (skipWithoutChromium) t.diagnostic(skipWithoutChromium);
+  else {
+    browser ??= launchChromium();
+    tab = await (await browser).newPage({ reducedMotion: "reduce" });
+    registerCleanup(t, () => tab?.close());
+    collectPageErrors(tab, trial.page.address, errors);
+    await tab.goto(trial.page.address);
+  }
+  await typicalFaults[trial.system]?.(trial, async (screen, ...texts) => {
+    await tab?.getByRole("link", { name: screen, exact: true }).click();
+    for (const text of texts) await tab?.getByText(text).first().waitFor({ timeout: settleTimeoutMs });
+  });
+  if (tab === undefined) return;
+  if (trial.system === "toystore") await assertAccessible(tab, "Replay");
+  if (trial.system === "pygmy")
+    assert.doesNotMatch(present(await tab.getByRole("main").textContent(), "the screen"), /number/);
+  assert.deepEqual(errors, []);
+  await tab.close();
+}
+
+/** Tests by a look-up whether the console rightly shows this item as cached, or as not cached. */
+async function assertCacheHas({ system, page, witness, history }: Trial, toy: string): Promise<void> {
+  const isShown = cachedItems(present(page.view().cluster, "a status")).some(({ name }) => name === toy);
+  history.push(`look up ${toy}`);
+  const cachedAt = witness.uses.get(toy)?.sentAt ?? 0;
+  const { isHit } = await witness.lookUp(toy);
+  const mayHaveExpired = system === "asterix" && Date.now() - cachedAt >= expiryMs;
+  if (isHit || !mayHaveExpired) assert.equal(isHit, isShown, history.join(", "));
+}
+
 async function drawFaults(t: TestContext, system: System): Promise<void> {
-  const words = system === "bazaar" ? [] : ["--protocol", system];
+  const words = system === "bazaar" ? [] : ["--protocol", system, "--cache", "2"];
+  const definition = toyMarket(system === "bazaar" ? 100_000 : initialQuantity);
   const market = await startMarket(t, { definition, words }, { awaitsLeader: false });
   const page = await openConsole(t, market);
   const { processes, leader } = await market.status();
   const lives: Lives = Object.fromEntries(processes.map(({ name }) => [name, "ready"]));
   const history = [`BAZAAR_TEST_SEED=${testSeed}`];
-  const check = (): Promise<void> => assertStatements(system, market, page, lives, history.join(", "));
-  const act = async (
-    action: "kill" | "restart" | "pause" | "resume" | "start",
-    name: string,
-  ): Promise<void> => {
-    history.push(`${action} ${name}`);
-    if (action === "kill" || action === "restart") await market.killAndKeepDown(name);
-    if (action !== "kill") await market.ask({ verb: action === "restart" ? "start" : action, name });
-    lives[name] = action === "kill" ? "down" : action === "pause" ? "paused" : "ready";
-    await check();
-  };
+  const trial = { system, market, page, lives, history, witness: new TierWitness(system, market) };
 
   const requests = (await page.recording()).events.filter(({ kind }) => kind === "request-received");
   assert.deepEqual(requests, [], "the console's polls stay out of the log");
-  await check();
-  await act("kill", leader ?? "order-1");
+  await (system === "bazaar" ? check(trial) : playTypicalFaults(t, trial));
+  await act(trial, "kill", leader ?? "order-1");
   if (floodedSystems.includes(system)) {
-    await displaceEvents(system, market);
+    await displaceEvents(trial);
     assert.ok((await page.recording()).events.every(({ kind }) => kind !== "process-killed"));
-    await check();
   }
+  await check(trial);
   if (system !== "bazaar") {
-    const askedAt = Date.now();
-    await ask(market, "toys/Tux", settleTimeoutMs);
-    await eventually("current requests", () =>
-      page.view().events.some(({ kind, at }) => kind === "request-answered" && at >= askedAt),
-    );
-    assert.ok(
-      page.view().events.some(({ kind }) => kind === "process-killed"),
-      "requests displace no failure",
+    const isShown = (wanted: string): boolean => page.view().events.some(({ kind }) => kind === wanted);
+    await eventually(
+      "requests that displace no failure",
+      () => isShown("request-answered") && isShown("process-killed"),
     );
     assert.ok(page.view().samples.every(({ gapMs }) => gapMs === null));
+    assert.ok(
+      readLoggedEvents(join(market.data, "logs")).every(({ event }) => event.kind !== "course-contents"),
+    );
   }
 
   const random = seededRandom(testSeed + systems.indexOf(system));
   const draw = <T>(choices: readonly T[]): T =>
     present(choices[Math.floor(random() * choices.length)], "a choice");
+  const isServed = (): boolean => system !== "bazaar" && lives["frontend-1"] === "ready";
+  let isCut = false;
   for (let step = 0; step < drawnFaults; step++) {
-    // With more than two stopped processes, a front-end might be unable to start.
+    if (isServed()) await assertCacheHas(trial, draw(toys));
+    // With more than two stopped processes, or more than one cut, a front-end might be unable to start.
     const stopped = Object.keys(lives).filter((name) => lives[name] !== "ready");
     const name = draw(stopped.length < 2 ? Object.keys(lives) : stopped);
     const repair = lives[name] === "down" ? "start" : "resume";
-    await act(stopped.includes(name) ? repair : draw(["kill", "pause", "restart"] as const), name);
+    if (system !== "bazaar" && draw([true, false])) {
+      const twins = system === "pygmy" ? "catalog" : "order";
+      const peers = Object.keys(lives).filter(
+        (other) => other !== name && (other[0] !== name[0] || name.startsWith(twins)),
+      );
+      await (isCut ? heal(trial) : cut(trial, name, draw(peers)));
+      isCut = !isCut;
+    } else
+      await act(trial, stopped.includes(name) ? repair : draw(["kill", "pause", "restart"] as const), name);
+    if (isServed()) {
+      const [wanted, bought] = [draw(toys), draw(toys)];
+      history.push(`look up ${wanted}`, `order ${bought}`);
+      await trial.witness.lookUp(wanted);
+      await trial.witness.order(bought, system === "pygmy" ? 1 : draw([1, 2]));
+    }
+    await check(trial);
   }
   t.diagnostic(history.join(", "));
 }
 
-// The systems run side by side, because they mostly wait for heartbeats.
-test("the console says truly who is up, who leads and whether orders continue", {
+// The systems run side by side, because they mostly wait.
+test("the console says truly who is up, who leads, what clients get, and what published tiers hold", {
   concurrency: 3,
 }, async (t) => {
   await Promise.all(systems.toReversed().map((system) => t.test(system, (part) => drawFaults(part, system))));

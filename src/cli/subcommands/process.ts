@@ -5,6 +5,7 @@
 import { assert } from "../../lib/assert.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { SupervisedProcessHost } from "../../processes/supervisor/children/process-host.ts";
+import { reportContents } from "../../processes/supervisor/children/report-contents.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { loadLab } from "../programs/load-lab.ts";
 
@@ -13,7 +14,9 @@ export async function run({ log, role }: FlagsOf<"process">): Promise<ExitCode> 
   if (log === "course") {
     new SupervisedProcessHost(async (config, host) => {
       assert("log" in config, "the configuration is for another protocol");
-      return await (await loadLab()).startCourse(config, host);
+      const tier = await (await loadLab()).startCourse(config, host);
+      reportContents(tier, host);
+      return tier;
     });
     return exitCodes.ok;
   }

@@ -103,7 +103,14 @@ export class LiveMarket {
 
   /** Calls `listener` with the retained frames, and then with every new frame. Returns a function that unsubscribes. */
   subscribe(listener: Listener): () => void {
-    listener({ ...this.#options.first, at: Date.now(), rights: this.#options.rights() });
+    const { first, directory } = this.#options;
+    const isPublished = readSystem(directory).engine === "course";
+    listener({
+      ...first,
+      ...(isPublished && { isPublished }),
+      at: Date.now(),
+      rights: this.#options.rights(),
+    });
     for (const frame of [...this.#latestFrameByKind.values(), ...this.#retainedFrames]) listener(frame);
     this.#listeners.add(listener);
     if (this.#watchAbortController === undefined) void this.#watchAndReconnect();
@@ -142,7 +149,8 @@ export class LiveMarket {
   /** Builds a recording of the market's history from the logs of all processes and a replica's database. */
   buildRecording(): Recording {
     const { directory, first } = this.#options;
-    const events = readLoggedEvents(join(directory, "logs"));
+    const readAt = Date.now();
+    const events = readLoggedEvents(join(directory, "logs"), { withContents: true });
     const start = events.slice(0, -recordedEventsMax).reduce(applyEvent, emptyReplayState);
     const shown = events.slice(-recordedEventsMax).flatMap((event): readonly RecordedEvent[] => {
       const [description] = this.describeEvents([event]);
@@ -152,7 +160,7 @@ export class LiveMarket {
     const regular = evenlySpacedTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
     const [counts = [], orders = []] = countOrders(directory, [times, regular]) ?? [];
     const { market, resource } = first;
-    return { market, resource, ...readSystem(directory), start, events: shown, counts, orders };
+    return { market, resource, ...readSystem(directory), start, readAt, events: shown, counts, orders };
   }
 
   /** Calls `observer` with every new frame. An observer is passive: frames are produced only while there is a subscriber. */

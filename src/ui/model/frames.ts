@@ -97,6 +97,8 @@ export interface TimedOrder {
 export interface StaticMarketInfo {
   /** The path of the market's items in the API, such as `stocks`. */
   readonly resource: string;
+  /** Set if the market runs a published system. */
+  readonly isPublished?: true;
   readonly rights: ConsolePermissions;
   /** All topics by which the timeline's events can be filtered. */
   readonly topics: readonly string[];

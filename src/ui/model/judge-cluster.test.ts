@@ -11,18 +11,13 @@ function outage(system: Partial<ObservedCluster>, ...down: readonly string[]): s
   ).outage;
 }
 
-test("the same failure is judged by the rules of each system", () => {
-  const published = (["asterix", "flask", "pygmy"] as const).map((protocol) => ({
-    engine: "course",
-    protocol,
-  }));
-  const outages = (...down: string[]): unknown => [{}, ...published].map((system) => outage(system, ...down));
-  const [wait, fail, none] = ["Orders wait", "Orders fail", undefined];
-  assert.deepEqual(outages("order-3"), [wait, none, fail, none]);
-  assert.deepEqual(outages("order-1", "order-2"), [wait, none, none, none]);
-  assert.deepEqual(outages("order-1", "order-2", "order-3"), [wait, fail, fail, fail]);
-  assert.deepEqual(outages("catalog-1"), [none, fail, fail, fail]);
-  assert.deepEqual(outages("frontend-1"), Array(4).fill("Clients are not served"));
+test("Bazaar's outages follow from its rules, but none is predicted for a published system", () => {
+  const outages = (...down: string[]): unknown =>
+    [{}, { engine: "course", protocol: "flask" } as const].map((system) => outage(system, ...down));
+  assert.deepEqual(outages("order-3"), ["Orders wait", undefined]);
+  assert.deepEqual(outages("order-1", "order-2"), ["Orders wait", undefined]);
+  assert.deepEqual(outages("catalog-1"), [undefined, undefined]);
+  assert.deepEqual(outages("frontend-1"), Array(2).fill("Clients are not served"));
 });
 
 test("no outage is concluded from what is unknown", () => {

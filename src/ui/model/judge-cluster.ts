@@ -1,14 +1,13 @@
 /**
- * Judges a cluster's state, for the live screens and for Replay. The console states only what it has observed, by the
- * rules of the system that runs. A conclusion that needs an unknown fact is left out.
+ * Judges a cluster's state, for the live screens and for Replay. Bazaar's own markets are judged by the rules of their log,
+ * and published systems by what their tiers hold and answer. A conclusion that needs an unknown fact is left out.
  */
-import { type Design, designs } from "../../protocol/designs.ts";
-import type { ProcessRow } from "../../protocol/process.ts";
 import { type ObservedCluster, unknownProcesses } from "./observed-cluster.ts";
 import { findProblems, majorityProblem, type Problem } from "./problems.ts";
+import { tierProblems } from "./tier-verdicts.ts";
 
 export interface Judgment {
-  /** What clients notice, in a few words. Undefined if no problem is known to affect them. */
+  /** What clients notice, or the first finding in published tiers, in a few words. Undefined if there is neither. */
   readonly outage: string | undefined;
   /** The most severe first. */
   readonly problems: readonly Problem[];
@@ -21,38 +20,33 @@ const partialStateProblem: Problem = {
     "The logs do not show whether orders continued. Their oldest lines may be gone, or a server ran elsewhere.",
 };
 
-const isTierDown = (cluster: ObservedCluster, tier: ProcessRow["role"]): boolean =>
+const isFrontendDown = (cluster: ObservedCluster): boolean =>
   !cluster.silentHosts?.length &&
   ![...cluster.processes.filter(({ life }) => life === "ready"), ...unknownProcesses(cluster)].some(
-    ({ role }) => role === tier,
+    ({ role }) => role === "frontend",
   );
 
-const critical = (title: string, meaning: string): Problem => ({ severity: "critical", title, meaning });
-
-function publishedOrderProblems(cluster: ObservedCluster, design: Design): readonly Problem[] {
-  if (isTierDown(cluster, "order")) return majorityProblem(cluster);
-  if (isTierDown(cluster, "catalog"))
-    return [critical("Orders fail: no catalog works", "Every order takes its stock from a catalog.")];
-  const seesFrontend = cluster.processes.some(({ role, up }) => role === "frontend" && up);
-  if (design.replicates !== "orders" || cluster.leader !== null || !seesFrontend) return [];
-  if (design.attemptsMax === 1)
-    return [
-      critical("Orders fail: no replica leads", "The front-end chooses a leader at its next heartbeat."),
-    ];
-  const meaning = "At the next order or query, the front-end chooses a leader and resends the request.";
-  return [{ severity: "notice", title: "No replica leads", meaning }];
-}
+const noFrontendProblem: Problem = {
+  severity: "critical",
+  title: "Clients are not served: no front-end works",
+  meaning: "Every request needs a front-end.",
+};
 
 function orderProblems(cluster: ObservedCluster): readonly Problem[] {
-  const { isPartial, protocol } = cluster;
-  if (isPartial) return [partialStateProblem];
-  const behind = protocol ? publishedOrderProblems(cluster, designs[protocol]) : majorityProblem(cluster);
-  return isTierDown(cluster, "frontend")
-    ? [critical("Clients are not served: no front-end works", "Every request needs a front-end."), ...behind]
-    : behind;
+  if (cluster.isPartial) return [partialStateProblem];
+  return [...(isFrontendDown(cluster) ? [noFrontendProblem] : []), ...majorityProblem(cluster)];
+}
+
+function judgePublished(cluster: ObservedCluster): Judgment {
+  const [seen, isDown] = [tierProblems(cluster), isFrontendDown(cluster)];
+  const isUnknown = unknownProcesses(cluster).some(({ role }) => role === "frontend");
+  const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
+  const problems = findProblems(cluster, [...ofFrontend, ...seen]);
+  return { outage: isDown ? "Clients are not served" : seen[0]?.title, problems };
 }
 
 export function judgeCluster(cluster: ObservedCluster): Judgment {
+  if (cluster.engine === "course") return judgePublished(cluster);
   const ofOrders = orderProblems(cluster);
   const problems = findProblems(cluster, ofOrders);
   const worst = [...ofOrders, ...problems].find(({ severity }) => severity === "critical");

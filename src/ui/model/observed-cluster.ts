@@ -8,6 +8,8 @@ export interface ObservedCluster extends ClusterStatus {
   readonly unknown?: readonly ProcessIdentity[];
   /** Whether the logs lack a process's state, the leader, or the system that ran. A `leader` of `null` is then unknown. */
   readonly isPartial?: boolean;
+  /** For a published system, the processes as they were at least `differenceLastsMs` before. */
+  readonly earlier?: readonly ProcessRow[] | undefined;
 }
 
 export const unknownProcesses = (cluster: ObservedCluster): readonly ProcessIdentity[] => [

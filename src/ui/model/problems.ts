@@ -2,7 +2,6 @@
 
 import type { LinkCut } from "../../lib/net/link-faults.ts";
 import { describeExternalTier } from "../../protocol/course.ts";
-import { type Design, designs } from "../../protocol/designs.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import { lostLogRefusal, replacedLogRefusal } from "../../protocol/recovery-advice.ts";
 import { accessStatus } from "./access-status.ts";
@@ -292,19 +291,10 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
   }));
 }
 
-/** States a published design's rule for a server that does not answer. */
-function publishedOutageRule(role: ProcessRow["role"], { replicates, heartbeatMs }: Design): string {
-  if (role === "frontend") return "It is the only front-end.";
-  if (replicates === "catalogs")
-    return "Requests sent to it fail. After a missed heartbeat, the front-end skips it.";
-  if (role === "catalog") return "Only cached items can be looked up.";
-  return `A leader skips a silent follower. The front-end replaces a silent leader after a failed ${heartbeatMs ? "heartbeat" : "request"}.`;
-}
-
 /** Describes how the market is affected while this process is down or paused. */
 function describeOutageEffect({ role, name, life }: ProcessRow, cluster: ObservedCluster): string {
-  if (cluster.protocol !== undefined) return publishedOutageRule(role, designs[cluster.protocol]);
-  if (cluster.isPartial || cluster.engine === "course") return "Its effect on clients is unknown.";
+  if (cluster.engine === "course") return "What it holds is unknown meanwhile.";
+  if (cluster.isPartial) return "Its effect on clients is unknown.";
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
     case "order": {
@@ -420,12 +410,12 @@ function replicaProblem(row: ProcessRow, leaderPosition: number, cluster: Cluste
         "The end of its log was damaged. Until it has caught up, its vote for a leader counts only in a unanimous election. Keep the other replicas running.",
     });
   }
-  if (isOrderReplica(row) && position !== undefined && leaderPosition - position > normalLagCommandsMax) {
+  const lag = cluster.engine === "course" ? 0 : leaderPosition - (position ?? leaderPosition);
+  if (isOrderReplica(row) && lag > normalLagCommandsMax) {
     problems.push({
+      severity: "notice",
       title: `${name} is far behind the leader`,
-      ...(cluster.engine === "course"
-        ? { severity: "warning", meaning: "It copies missed orders only when it starts." }
-        : { severity: "notice", meaning: "It is catching up. Orders do not wait for it." }),
+      meaning: "It is catching up. Orders do not wait for it.",
     });
   }
   return problems;
@@ -441,10 +431,13 @@ export function mergeOppositeLinkCuts(
   });
 }
 
-function linkProblems({ links }: ClusterStatus): readonly Problem[] {
+function linkProblems({ links, engine }: ClusterStatus): readonly Problem[] {
   const remedy = { advice: "Heal the links.", request: { verb: "heal" } } as const;
   const { cuts = [], slows = [] } = links ?? {};
-  const meaning = "Data between them is held back, and arrives when the link is healed.";
+  const meaning =
+    engine === "course"
+      ? "No message passes. One whose sender stops waiting is lost."
+      : "Data between them is held back, and arrives when the link is healed.";
   return [
     ...mergeOppositeLinkCuts(cuts).map(({ from, to, isOneWay }): Problem => {
       const title = isOneWay

@@ -13,6 +13,7 @@ import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { OrderCount } from "../../storage/sqlite/order-history.ts";
 import type { FormattedEvent, Sample } from "./frames.ts";
 import type { ObservedCluster, ProcessIdentity } from "./observed-cluster.ts";
+import { differenceLastsMs } from "./tier-findings.ts";
 
 export interface RecordedEvent extends FormattedEvent {
   readonly event: TimelineEvent["event"];
@@ -35,6 +36,8 @@ export interface Recording extends Partial<Pick<ClusterStatus, "engine" | "proto
   readonly names?: readonly string[];
   /** The state that the events before `events` left. */
   readonly start?: ReplayState;
+  /** When the logs were read, in Unix milliseconds. */
+  readonly readAt?: number;
   readonly market: string;
   readonly resource: string;
   /** The events, sorted by time. */
@@ -105,6 +108,8 @@ function applyEventToRow(known: ProcessRow | null, { process, event }: TimelineE
     case "request-answered":
     case "course-step":
       return known ?? { ...row, up: true, life: "ready" };
+    case "course-contents":
+      return { ...(known ?? { ...row, up: true, life: "ready" }), contents: event.contents };
     case "course-election":
       return event.leader === undefined ? known : known && { ...row, leader: event.leader ?? noLeader };
     case "process-killed":
@@ -177,7 +182,12 @@ export function applyEvent(before: ReplayState, logged: TimelineEvent): ReplaySt
 /** Reconstructs the cluster's status after the first `count` events of a recording. */
 export function clusterAfterEvents(recording: Recording, count: number): ObservedCluster {
   const { market, resource, engine = "unknown", protocol, names = [], start = emptyReplayState } = recording;
-  const { rows, links, members } = recording.events.slice(0, count).reduce(applyEvent, start);
+  const past = recording.events.slice(0, count);
+  // The state after an event lasts until the next one.
+  const until = recording.events[count]?.at ?? recording.readAt ?? 0;
+  const settled = past.findLastIndex(({ at }) => at <= until - differenceLastsMs) + 1;
+  const earlier = past.slice(0, settled).reduce(applyEvent, start);
+  const { rows, links, members } = past.slice(settled).reduce(applyEvent, earlier);
   const all = [...new Set([...names, ...Object.keys(rows)])]
     .map(processIdentity)
     .sort((a, b) => processRoles.indexOf(a.role) - processRoles.indexOf(b.role) || a.id - b.id);
@@ -195,7 +205,7 @@ export function clusterAfterEvents(recording: Recording, count: number): Observe
   const isComplete = ["embedded", "course"].includes(engine) && !processes.some(lacksLeader);
   return {
     ...{ market, resource, engine, processes, unknown },
-    ...(protocol && { protocol }),
+    ...(protocol && { protocol, earlier: Object.values(earlier.rows).filter((row) => row !== null) }),
     ...(!hasLeader && { isLeaderless: true }),
     isPartial: unknown.length > 0 || !isComplete,
     leader: leaderName(engine, processes, unknown),

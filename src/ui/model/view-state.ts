@@ -1,6 +1,6 @@
 /** The state that the console's screens display, built up from the updates (frames) received so far. */
 
-import type { ClusterStatus } from "../../protocol/process.ts";
+import type { ProcessRow } from "../../protocol/process.ts";
 import type {
   FormattedEvent,
   Frame,
@@ -11,10 +11,14 @@ import type {
   TimedOrder,
 } from "./frames.ts";
 import { lastEvents } from "./frames.ts";
+import type { ObservedCluster } from "./observed-cluster.ts";
+import { differenceLastsMs } from "./tier-findings.ts";
 
 export interface ViewState extends StaticMarketInfo {
   /** `undefined` until the server has sent the first cluster status. */
-  readonly cluster: ClusterStatus | undefined;
+  readonly cluster: ObservedCluster | undefined;
+  /** The latest statuses of a published system, oldest first. */
+  readonly statuses: readonly { readonly at: number; readonly rows: readonly ProcessRow[] }[];
   /** When `cluster` was current, in Unix milliseconds. */
   readonly at: number;
   /** The most recent events, oldest first. */
@@ -36,6 +40,7 @@ export const emptyViewState: ViewState = {
   data: "data",
   decimals: 2,
   cluster: undefined,
+  statuses: [],
   at: 0,
   events: [],
   samples: [],
@@ -50,6 +55,8 @@ const eventsMax = 2_000;
 /** Ten minutes of samples, at one per second. */
 const samplesMax = 600;
 const ordersMax = 200;
+/** Each fault causes a further status, up to five a second. */
+const statusesMax = 10;
 
 export function applyFrame(state: ViewState, frame: Frame): ViewState {
   switch (frame.kind) {
@@ -59,14 +66,14 @@ export function applyFrame(state: ViewState, frame: Frame): ViewState {
       // from an empty view.
       return { ...emptyViewState, ...market };
     }
-    case "status":
-      return {
-        ...state,
-        cluster: frame.cluster,
-        rights: frame.rights ?? state.rights,
-        ended: false,
-        at: frame.at,
-      };
+    case "status": {
+      const { at, cluster, rights = state.rights } = frame;
+      const next = { ...state, cluster, rights, ended: false, at };
+      if (cluster.engine !== "course") return next;
+      const earlier = state.statuses.findLast((status) => status.at <= at - differenceLastsMs)?.rows;
+      const statuses = [...state.statuses, { at, rows: cluster.processes }].slice(-statusesMax);
+      return { ...next, cluster: { ...cluster, earlier }, statuses };
+    }
     case "events":
       return { ...state, events: lastEvents([...state.events, ...frame.events], eventsMax), at: frame.at };
     case "sample":

@@ -20,9 +20,10 @@ function parseEventLine(line: string): readonly TimelineEvent[] {
   return [{ at: parseLogTime(time), process, event: { kind, ...fields } as TimelineEvent["event"] }];
 }
 
-/** All events in the log files of this directory, sorted by time. */
-export function readLoggedEvents(directory: string): readonly TimelineEvent[] {
-  const files = readdirSync(directory).filter((name) => /\.log(\.1)?$/.test(name));
+/** All events in the log files of this directory, sorted by time. `withContents` adds what published tiers have held. */
+export function readLoggedEvents(directory: string, { withContents = false } = {}): readonly TimelineEvent[] {
+  const pattern = withContents ? /\.(log|contents)(\.1)?$/ : /\.log(\.1)?$/;
+  const files = readdirSync(directory).filter((name) => pattern.test(name));
   return files
     .flatMap((name) => readFileSync(join(directory, name), "utf8").split("\n"))
     .flatMap((line) => (line === "" ? [] : parseEventLine(line)))

@@ -26,6 +26,7 @@ export class ProcessLog {
   readonly #process: string;
   readonly #file: LogFile;
   readonly #output: HostOutput | undefined;
+  #contentsFile: LogFile | undefined;
   #lastOutput = "";
 
   /**
@@ -46,6 +47,13 @@ export class ProcessLog {
   logEvent({ at, event }: TimelineEvent): void {
     const { kind, ...fields } = event;
     if (kind !== "entries-committed") this.#write(at, eventLogLevel(event), kind, fields);
+  }
+
+  /** Records what a published tier holds. That goes to NAME.contents, so that the log stays as its document shows it. */
+  logContents(at: number, { kind, ...fields }: TimelineEvent["event"]): void {
+    this.#contentsFile ??= new LogFile(this.path.replace(/\.log$/, ".contents"));
+    const line = formatLogLine({ at, level: "info", process: this.#process, event: kind, fields });
+    this.#contentsFile.append(Buffer.from(line));
   }
 
   /**
@@ -102,7 +110,7 @@ export class ProcessLog {
   }
 
   /** Closes the log file. Output that arrives later from the pipes of an exited process is dropped. */
-  close(): Promise<void> {
-    return this.#file.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#file.close(), this.#contentsFile?.close()]);
   }
 }

@@ -114,6 +114,8 @@ export class Supervisor {
     const process = new SupervisedProcess(plan, {
       reached: (position) => this.recordReachedPosition(position),
       onEvent: (observed) => {
+        if (observed.event.kind === "course-contents")
+          return plan.log.logContents(this.#clock.unixMs(observed.monotonicMs), observed.event);
         const published = this.#publish(observed);
         if (this.market.engine === "course" || !isRequestEvent(observed.event)) plan.log.logEvent(published);
       },

@@ -20,6 +20,7 @@ import { OrderScreen } from "./order-screen.tsx";
 import { PromisesScreen } from "./promises-screen.tsx";
 import { ReplayScreen } from "./replay-screen.tsx";
 import { ShopScreen } from "./shop-screen.tsx";
+import { TiersScreen } from "./tiers-screen.tsx";
 import { TimelineScreen } from "./timeline-screen.tsx";
 import { TryScreen } from "./try-screen.tsx";
 
@@ -32,6 +33,7 @@ interface Screen {
 const tryScreen: Screen = { path: "/", title: "Try to lose an order", Page: TryScreen };
 
 const clusterScreens: readonly Screen[] = [
+  { path: "/tiers", title: "Tiers", Page: TiersScreen },
   { path: "/processes", title: "Processes", Page: ClusterScreen },
   { path: "/timeline", title: "Timeline", Page: TimelineScreen },
   { path: "/orders", title: "Trace an order", Page: OrderScreen },
@@ -144,15 +146,15 @@ export function App(props: AppProps): JSX.Element {
   const [waiting, setWaiting] = useState<readonly string[]>([]);
   if (connection === "refused") return <TokenRefused />;
   // The published protocols have no back office, no holds, and no log to search.
-  const isCourse = state.cluster?.engine === "course";
+  const isCourse = state.isPublished === true;
   const isOffered = ({ path: to }: Screen): boolean =>
-    !isCourse || !["/orders", "/lessons", "/shop"].includes(to);
+    isCourse ? !["/orders", "/lessons", "/shop"].includes(to) : to !== "/tiers";
   const place = isCourse ? undefined : pathInSellArea(path);
   const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
   const learning = state.rights.isSample ? [tryScreen, ...learnScreens] : learnScreens;
   const screen =
     [...clusterScreens, ...learning].filter(isOffered).find((each) => each.path === `/${first}`) ??
-    clusterScreens[0];
+    clusterScreens.find(isOffered);
   const current = place === undefined ? screen : officeScreenAt(place, consoleScopes(state)).screen;
   const [tone, summary] = healthSummary(state, connection);
   const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;

@@ -103,25 +103,25 @@ function OrderStatistics({ state }: ScreenProps): JSX.Element {
   );
 }
 
-const processTableColumns = [
-  "Process",
-  "State",
-  "Position",
-  "Behind",
-  "Cache hits",
-  "Memory",
-  "Restarts",
-] as const;
-
 function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.Element {
   const newest = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
+  const isPublished = cluster.engine === "course";
+  const columns = [
+    "Process",
+    "State",
+    ...(isPublished ? [] : ["Position", "Behind"]),
+    "Cache hits",
+    "Memory",
+    "Restarts",
+  ];
+  const progress = ({ position }: ProcessRow): readonly string[] =>
+    position === undefined ? ["–", "–"] : [formatInteger(position), formatInteger(newest - position)];
   const hits = ({ cache }: ProcessRow): string => {
     const asked = (cache?.hits ?? 0) + (cache?.misses ?? 0);
     return cache === undefined || asked === 0 ? "–" : `${Math.floor((cache.hits * 100) / asked)} %`;
   };
   const cells = (row: ProcessRow): readonly string[] => [
-    row.position === undefined ? "–" : formatInteger(row.position),
-    row.position === undefined ? "–" : formatInteger(newest - row.position),
+    ...(isPublished ? [] : progress(row)),
     hits(row),
     row.rssBytes === undefined ? "–" : formatMemory(row.rssBytes),
     cluster.isPartial ? "–" : formatInteger(row.restarts),
@@ -129,8 +129,8 @@ function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.E
   return (
     <Table
       label="Table of processes"
-      columns={processTableColumns}
-      classes={processTableColumns.map((_, i) => (i < 2 ? "" : "number"))}
+      columns={columns}
+      classes={columns.map((_, i) => (i < 2 ? "" : "number"))}
     >
       {cluster.processes.map((row) => (
         <tr key={row.name}>
@@ -139,7 +139,7 @@ function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.E
             <span class={`state ${processStyleClass(row, cluster)}`}>{processStateText(row, cluster)}</span>
           </td>
           {cells(row).map((cell, i) => (
-            <td key={processTableColumns[i + 2]} class="number">
+            <td key={columns[i + 2]} class="number">
               {cell}
             </td>
           ))}
@@ -148,7 +148,7 @@ function ProcessTable({ cluster }: { readonly cluster: ObservedCluster }): JSX.E
       {unknownProcesses(cluster).map(({ name }) => (
         <tr key={name}>
           <th scope="row">{name}</th>
-          <td colSpan={processTableColumns.length - 1}>unknown</td>
+          <td colSpan={columns.length - 1}>unknown</td>
         </tr>
       ))}
     </Table>

@@ -19,8 +19,8 @@ export function processStateText(row: ProcessRow, { engine, leader, term }: Clus
   if (row.silent) return "no answer";
   if (row.name === leader) return term > 0 ? `leads, term ${term}` : "leads";
   if (row.role !== "order") return "ready";
-  // In a published protocol, only the front-end's choice counts, whatever a replica believes.
-  if (engine === "course") return leader === null ? "ready" : "follows";
+  // Nothing tells whether a published replica follows its leader. Only their logs can be compared.
+  if (engine === "course") return "ready";
   if (row.membership === "learner") return "learns";
   return row.state === "follower" ? "follows" : (row.state ?? "ready");
 }
@@ -97,7 +97,9 @@ export function Diagram(props: {
 }): JSX.Element {
   const { cluster, flows, notes } = props;
   const replicas = cluster.processes.filter(({ role }) => role === "order");
-  const newest = Math.max(0, ...replicas.map(({ position = 0 }) => position));
+  // Published replicas with equally many orders may hold different ones, so their positions show no progress.
+  const newest =
+    cluster.engine === "course" ? 0 : Math.max(0, ...replicas.map(({ position = 0 }) => position));
   const stopped = cluster.processes.filter(({ life }) => life !== "ready").map(({ name }) => name);
   const { upper, lower, links } = layOutDiagram(
     cluster,

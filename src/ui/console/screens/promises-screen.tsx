@@ -4,8 +4,9 @@
  */
 import type { JSX } from "preact";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../model/frames.ts";
+import { judgeTierPromises } from "../../model/tier-verdicts.ts";
 import { formatTimeOfDay } from "../../shared/format.ts";
-import { type ScreenProps, Section } from "../../shared/parts.tsx";
+import { EmptyState, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { ShopperControl } from "./shopper-control.tsx";
 
 const promiseDescriptions: Readonly<Record<PromiseName, readonly [string, string]>> = {
@@ -27,15 +28,15 @@ const verdictTexts = { holds: "holds", "not-judged": "not judged yet", broken: "
 const verdictStaleMs = 25_000;
 
 interface VerdictProps {
-  readonly promise: PromiseVerdict;
+  readonly promise: Omit<PromiseVerdict, "name">;
+  readonly description: readonly [title: string, text: string];
   /** The current time, in Unix milliseconds. */
   readonly now: number;
   readonly isShopping: boolean;
 }
 
-function VerdictView({ promise, now, isShopping }: VerdictProps): JSX.Element {
-  const { name, verdict, evidence, judgedAt, history } = promise;
-  const [title, text] = promiseDescriptions[name];
+function VerdictView({ promise, description: [title, text], now, isShopping }: VerdictProps): JSX.Element {
+  const { verdict, evidence, judgedAt, history } = promise;
   const isOld = isShopping && judgedAt !== null && now - judgedAt > verdictStaleMs;
   return (
     <li class={`promise ${verdict}`}>
@@ -59,7 +60,34 @@ function VerdictView({ promise, now, isShopping }: VerdictProps): JSX.Element {
   );
 }
 
+function PublishedPromises(props: ScreenProps): JSX.Element {
+  const { cluster, ended, at } = props.state;
+  if (cluster === undefined || ended) return <EmptyState>Waiting for the market …</EmptyState>;
+  return (
+    <div class="stack">
+      <Section
+        title="This system's promises"
+        aside={<span class="muted">by what its tiers hold now, and what any client was told</span>}
+      >
+        <ul class="promises">
+          {judgeTierPromises(cluster).map(({ title, text, ...verdict }) => (
+            <VerdictView
+              key={title}
+              promise={{ ...verdict, judgedAt: null }}
+              description={[title, text]}
+              now={at}
+              isShopping={false}
+            />
+          ))}
+        </ul>
+      </Section>
+      <ShopperControl {...props} />
+    </div>
+  );
+}
+
 export function PromisesScreen(props: ScreenProps): JSX.Element {
+  if (props.state.isPublished) return <PublishedPromises {...props} />;
   const { promises, shoppers, at } = props.state;
   const isShopping = shoppers?.running === true;
   const shown =
@@ -72,15 +100,15 @@ export function PromisesScreen(props: ScreenProps): JSX.Element {
     <div class="stack">
       <ShopperControl {...props} />
       <Section title="Seven promises">
-        {props.state.cluster?.engine === "course" && (
-          <p class="muted">
-            These are Bazaar's promises. The published protocol does not guarantee them. It takes orders while
-            one replica works.
-          </p>
-        )}
         <ul class="promises">
           {shown.map((promise) => (
-            <VerdictView key={promise.name} promise={promise} now={at} isShopping={isShopping} />
+            <VerdictView
+              key={promise.name}
+              promise={promise}
+              description={promiseDescriptions[promise.name]}
+              now={at}
+              isShopping={isShopping}
+            />
           ))}
         </ul>
       </Section>

@@ -20,6 +20,7 @@ import {
 import { saveFile } from "../../shared/save-file.ts";
 import { Chart } from "./chart.tsx";
 import { ClusterView } from "./cluster-screen.tsx";
+import { TiersView } from "./tiers-screen.tsx";
 import { eventRows } from "./timeline-screen.tsx";
 
 const shownEventsMax = 60;
@@ -109,6 +110,7 @@ export function Replay(props: ScreenProps & { readonly recording: Recording }): 
       {counted !== undefined && recording.orders.length > 1 && (
         <OrderRateChart recording={recording} count={counted} />
       )}
+      {cluster.engine === "course" && <TiersView cluster={cluster} />}
       <ClusterView
         actions={actions}
         state={{ ...state, rights: { control: false, lab: false } }}

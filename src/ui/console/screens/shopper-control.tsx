@@ -6,7 +6,7 @@ import { ActionButton, type ScreenProps, Section, ShellCommands } from "../../sh
 const shopperRoundsPerSecond = 20;
 
 export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
-  const { shoppers, rights, command, notice } = state;
+  const { shoppers, rights, command, notice, isPublished } = state;
   const isRunning = shoppers?.running === true;
   if (!rights.lab)
     return (
@@ -18,9 +18,11 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
   return (
     <Section title="Shoppers">
       <p>
-        {isRunning
-          ? `${formatInteger(shoppers.placed)} orders placed, ${formatInteger(shoppers.judged)} judged, ${formatInteger(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
-          : "They buy, sell and look up, about 20 times a second, and check every answer."}
+        {isPublished
+          ? `They order and look up, about 20 times a second.${isRunning ? ` ${formatInteger(shoppers.placed)} orders placed.` : ""}`
+          : isRunning
+            ? `${formatInteger(shoppers.placed)} orders placed, ${formatInteger(shoppers.judged)} judged, ${formatInteger(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
+            : "They buy, sell and look up, about 20 times a second, and check every answer."}
       </p>
       <div class="remedy">
         <ActionButton

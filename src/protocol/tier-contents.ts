@@ -1,0 +1,68 @@
+/**
+ * What a tier of a published system holds, as it reports that to its supervisor. The status has the present contents, and
+ * the file logs/NAME.contents has each earlier state, for Replay. Every list is bounded, and none has a client's own text.
+ */
+import type { ItemUnits } from "./request-events.ts";
+
+/** The lengths of the lists below. What lies beyond them is unknown to the console. */
+export const contentsLimits = { cacheEntries: 64, itemsPerEntry: 5, items: 32, orders: 20, answers: 8 };
+
+export interface SeenOrder extends ItemUnits {
+  readonly number: number;
+  readonly side: "buy" | "sell";
+}
+
+export interface CachedReply {
+  /** Set if the reply answers a search. */
+  readonly topic?: string | undefined;
+  /** Empty if the reply says that there is no such item. */
+  readonly items: readonly ItemUnits[];
+}
+
+export type ClientRequestKind = "order" | "look-up" | "search" | "query";
+
+export interface ClientAnswer {
+  /** Unix milliseconds. */
+  readonly at: number;
+  /** The method and the path. */
+  readonly line: string;
+  readonly status: number;
+  /** Set if a server gave no usable answer. */
+  readonly hasFailed?: true;
+  /** Why the request was refused. Some systems send a refusal with the status 200. */
+  readonly reason?: string | undefined;
+  readonly item?: ItemUnits;
+  readonly order?: SeenOrder;
+  readonly cache?: "hit" | "miss" | "bypass" | undefined;
+}
+
+/** What a front-end has answered since its start. */
+export interface ClientAnswers {
+  readonly answered: number;
+  readonly failed: number;
+  /** Oldest first, like `confirmed`. */
+  readonly latest: readonly ClientAnswer[];
+  readonly confirmed: readonly SeenOrder[];
+  /** For each kind of request whose last one failed: that answer, and how many failed in a row. */
+  readonly failing: Partial<
+    Record<ClientRequestKind, { readonly count: number; readonly last: ClientAnswer }>
+  >;
+}
+
+export interface OrderLogContents {
+  readonly size: number;
+  /** Covers all orders. */
+  readonly hash: string;
+  /** `latest` has every order from this number on, the highest first. */
+  readonly from: number;
+  readonly latest: readonly SeenOrder[];
+}
+
+export interface TierContents {
+  /** A front-end's cache, beginning with the next entry to be evicted. Absent if the cache is in Redis. */
+  readonly cache?: { readonly size: number; readonly first: readonly CachedReply[] } | undefined;
+  readonly clients?: ClientAnswers;
+  readonly log?: OrderLogContents;
+  /** A catalog's first items, and those that it changed last. */
+  readonly stock?: { readonly size: number; readonly items: readonly ItemUnits[] };
+}

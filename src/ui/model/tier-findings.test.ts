@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TierContents } from "../../protocol/tier-contents.ts";
+import { makeClusterStatus } from "./cluster.test-support.ts";
+import type { ObservedCluster } from "./observed-cluster.ts";
+import { findInTiers } from "./tier-findings.ts";
+
+const observe = (contents: Readonly<Record<string, TierContents>>): ObservedCluster =>
+  makeClusterStatus(
+    Object.fromEntries(Object.entries(contents).map(([name, each]) => [name, { contents: each }])),
+  );
+const kinds = (now: ObservedCluster, before = now): readonly string[] =>
+  findInTiers({ ...now, earlier: before.processes }).map(({ kind }) => kind);
+
+/** A log of `size` orders, of which only the last is shown. */
+const log = (last: number, size: number, hash = "a"): TierContents => ({
+  log: { size, hash, from: last, latest: [{ number: last, name: "Tux", side: "buy", quantity: 1 }] },
+});
+
+test("a follower that is always one order behind lacks no order for long", () => {
+  const behind = (last: number): ObservedCluster =>
+    observe({ "order-1": log(last - 1, last), "order-3": log(last, last + 1) });
+  assert.deepEqual(kinds(behind(90), behind(50)), []);
+  assert.deepEqual(kinds(behind(90)), ["missing"]);
+});
+
+test("a difference in orders that are no longer shown is found by the logs' sizes or hashes", () => {
+  assert.deepEqual(kinds(observe({ "order-1": log(90, 90), "order-3": log(90, 91) })), ["older-orders"]);
+  assert.deepEqual(kinds(observe({ "order-1": log(90, 91, "b"), "order-3": log(90, 91) })), ["older-orders"]);
+  assert.deepEqual(kinds(observe({ "order-1": log(90, 91), "order-3": log(90, 91) })), []);
+});
+
+test("a cached item is stale only if a catalog has reported another quantity", () => {
+  const cached = { cache: { size: 1, first: [{ items: [{ name: "Tux", quantity: 1 }] }] } };
+  const beside = (name: string, quantity: number): readonly string[] =>
+    kinds(
+      observe({ "frontend-1": cached, "catalog-1": { stock: { size: 99, items: [{ name, quantity }] } } }),
+    );
+  assert.deepEqual([beside("Fox", 5), beside("Tux", 1), beside("Tux", -1)], [[], [], ["oversold", "stale"]]);
+});

@@ -1,0 +1,131 @@
+/** Compares what the tiers of a published system hold with each other, and with what clients were told. */
+import type { ProcessRow } from "../../protocol/process.ts";
+import type {
+  ClientAnswer,
+  ClientRequestKind,
+  OrderLogContents,
+  SeenOrder,
+  TierContents,
+} from "../../protocol/tier-contents.ts";
+import type { ObservedCluster } from "./observed-cluster.ts";
+
+/**
+ * Tiers also differ while a message is on its way, and they are not observed at the same instant. So a difference is
+ * stated only if it was also seen this long before. That is a little less than the time between two statuses.
+ */
+export const differenceLastsMs = 900;
+
+export type Finding =
+  | {
+      readonly kind: "failing";
+      readonly of: ClientRequestKind;
+      readonly count: number;
+      readonly last: ClientAnswer;
+    }
+  /** The leader's log lacks an order that a client was told of, or has another one under its number. */
+  | { readonly kind: "lost"; readonly server: string; readonly order: SeenOrder }
+  | { readonly kind: "oversold"; readonly server: string; readonly name: string }
+  | { readonly kind: "stale"; readonly name: string; readonly cached: number }
+  | { readonly kind: "missing"; readonly server: string; readonly number: number }
+  | { readonly kind: "differing"; readonly number: number }
+  /** The logs' sizes or hashes show a difference that is too old for their `latest`. */
+  | { readonly kind: "older-orders" }
+  | { readonly kind: "unequal-stock"; readonly name: string; readonly spread: number };
+
+/** One part of the contents, by the name of each tier that has reported it. A stopped tier's last report may be outdated. */
+export function seenContents<Part extends keyof TierContents>(
+  rows: readonly ProcessRow[],
+  part: Part,
+): ReadonlyMap<string, NonNullable<TierContents[Part]>> {
+  return new Map(
+    rows.flatMap(({ name, up, silent, contents }) => {
+      const seen = up && !silent ? contents?.[part] : undefined;
+      return seen === undefined ? [] : [[name, seen] as const];
+    }),
+  );
+}
+
+/** The quantities of each item, by the name of each catalog that has reported the item. */
+export function seenStock(rows: readonly ProcessRow[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
+  const stock = new Map<string, Map<string, number>>();
+  for (const [server, { items }] of seenContents(rows, "stock"))
+    for (const { name, quantity } of items) stock.set(name, new Map(stock.get(name)).set(server, quantity));
+  return stock;
+}
+
+/** Returns `null` if the log lacks this number, and `undefined` if that is unknown. */
+export const orderIn = (log: OrderLogContents | undefined, number: number): SeenOrder | null | undefined =>
+  log === undefined || number < log.from
+    ? undefined
+    : (log.latest.find((each) => each.number === number) ?? null);
+
+/** The numbers of all orders that these logs show, the highest first. */
+export const orderNumbers = (logs: Iterable<OrderLogContents>): readonly number[] =>
+  [...new Set([...logs].flatMap(({ latest }) => latest.map(({ number }) => number)))].sort((a, b) => b - a);
+
+const isSameOrder = (a: SeenOrder, b: SeenOrder): boolean =>
+  a.name === b.name && a.side === b.side && a.quantity === b.quantity;
+
+function logDifferences(rows: readonly ProcessRow[], leader: string | null): readonly Finding[] {
+  const logs = seenContents(rows, "log");
+  const all = [...logs.values()];
+  const found = orderNumbers(all).flatMap((number): readonly Finding[] => {
+    const copies = all.flatMap((log) => orderIn(log, number) ?? []);
+    const lacking = [...logs.keys()].filter((server) => orderIn(logs.get(server), number) === null);
+    const differs = copies.some((a) => copies.some((b) => !isSameOrder(a, b)));
+    return [
+      ...(differs ? [{ kind: "differing", number } as const] : []),
+      ...lacking.map((server) => ({ kind: "missing", server, number }) as const),
+    ];
+  });
+  // While orders arrive, the logs end at different numbers, and only their counts of skipped numbers can be compared.
+  const gaps = ({ size, latest }: OrderLogContents): number => (latest[0]?.number ?? Number.NaN) - size;
+  const hasOlder = all.some((a) =>
+    all.some((b) => gaps(a) > gaps(b) || (a.size === b.size && a.hash !== b.hash)),
+  );
+  const [clients] = seenContents(rows, "clients").values();
+  const lost = (clients?.confirmed ?? []).flatMap((order): readonly Finding[] => {
+    const kept = orderIn(logs.get(leader ?? ""), order.number);
+    if (leader === null || kept === undefined || (kept !== null && isSameOrder(kept, order))) return [];
+    return [{ kind: "lost", server: leader, order }];
+  });
+  return [...lost, ...found, ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : [])];
+}
+
+/** The differences in one observation. Without a leader, each order server has orders of its own, so logs are not compared. */
+export function findDifferences({ processes, leader, isLeaderless }: ObservedCluster): readonly Finding[] {
+  const stock = seenStock(processes);
+  const [cache] = seenContents(processes, "cache").values();
+  const stale = (cache?.first ?? [])
+    .flatMap(({ items }) => items)
+    .filter(
+      ({ name, quantity }) => stock.has(name) && ![...(stock.get(name)?.values() ?? [])].includes(quantity),
+    )
+    .map(({ name, quantity }): Finding => ({ kind: "stale", name, cached: quantity }));
+  const ofStock = [...stock].flatMap(([name, quantities]): readonly Finding[] => {
+    const spread = Math.max(...quantities.values()) - Math.min(...quantities.values());
+    return [
+      ...[...quantities].flatMap(([server, units]) =>
+        units < 0 ? [{ kind: "oversold", server, name } as const] : [],
+      ),
+      ...(spread > 0 ? [{ kind: "unequal-stock", name, spread } as const] : []),
+    ];
+  });
+  return [...(isLeaderless ? [] : logDifferences(processes, leader)), ...ofStock, ...stale];
+}
+
+/** The requests that fail, and the differences that have lasted. */
+export function findInTiers(cluster: ObservedCluster): readonly Finding[] {
+  const [clients] = seenContents(cluster.processes, "clients").values();
+  const failing = (["order", "look-up", "search", "query"] as const).flatMap((of): readonly Finding[] => {
+    const run = clients?.failing[of];
+    return run === undefined ? [] : [{ kind: "failing", of, ...run }];
+  });
+  const earlier = findDifferences({ ...cluster, processes: cluster.earlier ?? [] });
+  const before = new Set(earlier.map((finding) => JSON.stringify(finding)));
+  // Removing each match also drops repetitions: an item can be cached alone, and in the reply to a search.
+  return [
+    ...failing,
+    ...findDifferences(cluster).filter((finding) => before.delete(JSON.stringify(finding))),
+  ];
+}

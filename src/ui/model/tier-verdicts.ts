@@ -1,0 +1,148 @@
+/** Words the findings about a published system (tier-findings.ts): as problems, and as verdicts on its own promises. */
+import type { SeenOrder } from "../../protocol/tier-contents.ts";
+import type { PromiseVerdict } from "./frames.ts";
+import type { ObservedCluster } from "./observed-cluster.ts";
+import type { Problem } from "./problems.ts";
+import {
+  type Finding,
+  findDifferences,
+  findInTiers,
+  orderIn,
+  seenContents,
+  seenStock,
+} from "./tier-findings.ts";
+
+const factsShownMax = 3;
+
+export const orderText = ({ side, quantity, name }: SeenOrder): string => `${side} ${quantity} ${name}`;
+
+/** Returns a title, which findings of one sort share, and a sentence with this finding's facts. */
+function describe(finding: Finding, { processes }: ObservedCluster): readonly [title: string, fact: string] {
+  const stockOf = (name: string): string =>
+    [...(seenStock(processes).get(name) ?? [])].map(([server, units]) => `${server} has ${units}`).join(", ");
+  switch (finding.kind) {
+    case "failing": {
+      const { of, count, last } = finding;
+      return [
+        `The last ${of} failed`,
+        `${last.line} got ${last.status}${count > 1 ? `. ${count} have failed in a row` : ""}.`,
+      ];
+    }
+    case "lost": {
+      const { server, order } = finding;
+      const fact = `A client got the number ${order.number} for ${orderText(order)}, which ${server} does not have.`;
+      return ["The leader lacks a confirmed order", fact];
+    }
+    case "oversold":
+      return ["An item is oversold", `${finding.name}: ${stockOf(finding.name)}.`];
+    case "stale":
+      return [
+        "The cache is stale",
+        `${finding.name}: the cache has ${finding.cached}, ${stockOf(finding.name)}.`,
+      ];
+    case "missing":
+      return ["The order logs differ", `${finding.server} lacks order ${finding.number}.`];
+    case "differing":
+      return ["The order logs differ", `The number ${finding.number} stands for different orders.`];
+    case "older-orders":
+      return ["The order logs differ", "The difference is in older orders than those shown."];
+    case "unequal-stock":
+      return ["The catalogs differ", `${finding.name}: ${stockOf(finding.name)}.`];
+  }
+}
+
+function listFacts(findings: readonly Finding[], cluster: ObservedCluster): string {
+  const facts = findings.slice(0, factsShownMax).map((finding) => describe(finding, cluster)[1]);
+  return [...facts, ...(findings.length > factsShownMax ? ["There is more of this."] : [])].join(" ");
+}
+
+/** One problem for each sort of finding. */
+export function tierProblems(cluster: ObservedCluster): readonly Problem[] {
+  return [...Map.groupBy(findInTiers(cluster), (finding) => describe(finding, cluster)[0])].map(
+    ([title, all]) => ({
+      severity: all[0]?.kind === "failing" ? "critical" : "warning",
+      title,
+      meaning: listFacts(all, cluster),
+    }),
+  );
+}
+
+export interface TierVerdict extends Pick<PromiseVerdict, "verdict" | "evidence"> {
+  readonly title: string;
+  readonly text: string;
+}
+
+/** Judges the promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
+export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdict[] {
+  const { processes, leader, isLeaderless } = cluster;
+  const [lasting, present, stock] = [findInTiers(cluster), findDifferences(cluster), seenStock(processes)];
+  const [clients] = seenContents(processes, "clients").values();
+  const [cache] = seenContents(processes, "cache").values();
+  const logs = seenContents(processes, "log");
+  const judge = (
+    title: string,
+    text: string,
+    kinds: readonly Finding["kind"][],
+    what: string,
+    count: number,
+  ): TierVerdict => {
+    const broken = lasting.filter(({ kind }) => kinds.includes(kind));
+    if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
+    if (present.some(({ kind }) => kinds.includes(kind)))
+      return { title, text, verdict: "not-judged", evidence: "The tiers are changing." };
+    return {
+      title,
+      text,
+      verdict: count > 0 ? "holds" : "not-judged",
+      evidence: `${what} compared: ${count}.`,
+    };
+  };
+  const answered: TierVerdict = {
+    title: "Answered",
+    text: "No request of a client fails.",
+    verdict: clients?.failed ? "broken" : clients?.answered ? "holds" : "not-judged",
+    evidence: clients
+      ? `${clients.failed} of ${clients.answered} requests have failed since the front-end started.`
+      : "The front-end's answers are unknown.",
+  };
+  const cached = cache?.first.flatMap(({ items }) => items).filter(({ name }) => stock.has(name)) ?? [];
+  const kept = clients?.confirmed.filter(({ number }) => orderIn(logs.get(leader ?? ""), number)) ?? [];
+  const shared = [...stock.values()].filter(({ size }) => size > 1);
+  return [
+    answered,
+    judge(
+      "Fresh cache",
+      "A cached quantity is the catalog's.",
+      ["stale"],
+      "Cached quantities",
+      cached.length,
+    ),
+    judge("Never oversold", "No stock is below zero.", ["oversold"], "Items", stock.size),
+    ...(isLeaderless
+      ? [
+          judge(
+            "Same stock",
+            "The catalogs hold the same quantities.",
+            ["unequal-stock"],
+            "Items",
+            shared.length,
+          ),
+        ]
+      : [
+          judge(
+            "Same orders",
+            "The replicas hold the same orders.",
+            ["missing", "differing", "older-orders"],
+            "Logs",
+            logs.size > 1 ? logs.size : 0,
+          ),
+          judge(
+            "Orders are kept",
+            "The leader has each confirmed order under its number.",
+            ["lost"],
+            "Latest orders",
+            kept.length,
+          ),
+        ]),
+  ];
+}
