@@ -2,12 +2,16 @@
  * What a tier of a published system holds, as it reports that to its supervisor. The status has the present contents, and
  * the file logs/NAME.contents has each earlier state, for Replay. Every list is bounded, and none has a client's own text.
  */
-import type { ItemUnits } from "./request-events.ts";
 
 /** The lengths of the lists below. What lies beyond them is unknown to the console. */
 export const contentsLimits = { cacheEntries: 64, itemsPerEntry: 5, items: 32, orders: 20, answers: 8 };
 
-export interface SeenOrder extends ItemUnits {
+interface SeenItem {
+  readonly name: string;
+  readonly quantity: number;
+}
+
+export interface SeenOrder extends SeenItem {
   readonly number: number;
   readonly side: "buy" | "sell";
 }
@@ -16,7 +20,7 @@ export interface CachedReply {
   /** Set if the reply answers a search. */
   readonly topic?: string | undefined;
   /** Empty if the reply says that there is no such item. */
-  readonly items: readonly ItemUnits[];
+  readonly items: readonly SeenItem[];
 }
 
 export type ClientRequestKind = "order" | "look-up" | "search" | "query";
@@ -31,7 +35,7 @@ export interface ClientAnswer {
   readonly hasFailed?: true;
   /** Why the request was refused. Some systems send a refusal with the status 200. */
   readonly reason?: string | undefined;
-  readonly item?: ItemUnits;
+  readonly item?: SeenItem;
   readonly order?: SeenOrder;
   readonly cache?: "hit" | "miss" | "bypass" | undefined;
 }
@@ -64,5 +68,5 @@ export interface TierContents {
   readonly clients?: ClientAnswers;
   readonly log?: OrderLogContents;
   /** A catalog's first items, and those that it changed last. */
-  readonly stock?: { readonly size: number; readonly items: readonly ItemUnits[] };
+  readonly stock?: { readonly size: number; readonly items: readonly SeenItem[] };
 }
