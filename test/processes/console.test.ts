@@ -193,7 +193,7 @@ test("while simulated shoppers run, the Promises screen reports that the guarant
   await page().getByRole("button", { name: "Let them shop" }).waitFor();
 });
 
-test("a violated guarantee is shown with the replies that prove the violation", { skip }, async (t) => {
+test("a violated guarantee is shown with the facts that prove the violation", { skip }, async (t) => {
   // Use the course systems' replication protocol to provoke a violation: it loses orders if its leader dies before
   // replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
@@ -226,9 +226,9 @@ test("a violated guarantee is shown with the replies that prove the violation", 
   await eventually("orders that only the leader has", async () => (await placed()) > before + 20);
   await click("Kill for good");
   await choose("Promises");
-  const broken = other.locator(".promise.broken").first();
+  const broken = other.locator(".promise.broken", { hasText: "Orders are kept" });
   await broken.getByText("broken", { exact: true }).waitFor();
-  await broken.locator("pre").filter({ hasText: /order/ }).waitFor();
+  await broken.getByText(/^A client got the number \d+ for .+, which order-2 does not have/).waitFor();
   await other.close();
 });
 

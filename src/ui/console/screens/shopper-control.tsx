@@ -19,7 +19,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
     <Section title="Shoppers">
       <p>
         {isPublished
-          ? `They order and look up, about 20 times a second.${isRunning ? ` ${formatInteger(shoppers.placed)} orders placed.` : ""}`
+          ? `${isRunning ? `${formatInteger(shoppers.placed)} orders placed. ` : ""}They order and look up, about 20 times a second.`
           : isRunning
             ? `${formatInteger(shoppers.placed)} orders placed, ${formatInteger(shoppers.judged)} judged, ${formatInteger(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
             : "They buy, sell and look up, about 20 times a second, and check every answer."}
