@@ -21,6 +21,7 @@ import { FrontEnd } from "../tiers/frontend.ts";
 import { OrderReplica } from "../tiers/order.ts";
 import { pingTimeoutMs } from "../tiers/router.ts";
 import { type Codecs, createCodecs } from "../wires/all.ts";
+import { AnswerRecord } from "./answer-record.ts";
 import { clientRoutes } from "./client-routes.ts";
 import { openDiskFiles } from "./disk-files.ts";
 import { TierLinks } from "./tier-links.ts";
@@ -161,7 +162,7 @@ export async function startCourseCatalog(
   const restockMs = config.id === 1 && rules.restock && rules.restock.everyTicks * 1_000;
   const restocks = restockMs ? setInterval(() => void catalog.restock(), restockMs) : undefined;
   return {
-    status: () => ({ rssBytes: residentBytes() }),
+    status: () => ({ contents: catalog.inspect(), rssBytes: residentBytes() }),
     stop: async () => {
       clearInterval(restocks);
       context.close();
@@ -217,10 +218,25 @@ export async function startCourseFrontend(
     context.links("catalog", config.catalogs),
   ];
   const cache = await openCache(config, context);
-  const frontEnd = new FrontEnd({ design, items: context.codecs.items, orders, catalogs, cache, emit });
+  const record = new AnswerRecord();
+  const frontEnd = new FrontEnd({
+    design,
+    items: context.codecs.items,
+    orders,
+    catalogs,
+    cache,
+    emit,
+    onReply: record.noteReply,
+  });
   const { router } = frontEnd;
-  const clients = clientRoutes(frontEnd, context.timed(frontEnd.handle), config, market, transport, () =>
-    host.cluster(),
+  const clients = clientRoutes(
+    frontEnd,
+    context.timed(frontEnd.handle),
+    record,
+    config,
+    market,
+    transport,
+    () => host.cluster(),
   );
   await context.start(async () => {
     // Only Pygmy's catalogs have a route for pings.
@@ -242,6 +258,7 @@ export async function startCourseFrontend(
     status: () => ({
       ...(router.leader !== undefined && { leader: router.leader }),
       cache: cache.counts,
+      contents: { cache: cache.inspect?.(), clients: record.answers },
       rssBytes: residentBytes(),
     }),
     stop: async () => {

@@ -8,6 +8,7 @@ import { OperatingFailure } from "../../src/lib/failure.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { Design } from "../../src/protocol/designs.ts";
 import { countWithNoun } from "../../src/protocol/process-events.ts";
+import { contentsLimits, type TierContents } from "../../src/protocol/tier-contents.ts";
 import {
   type CourseItem,
   type Handler,
@@ -55,6 +56,8 @@ export class Catalog {
   readonly #items = new Map<string, CourseItem>();
   readonly #loaded = Promise.withResolvers<void>();
   #isLoaded = false;
+  /** Only `inspect` reads these names. */
+  #changedLast: readonly string[] = [];
   /** The number of this catalog's last change. It begins at the time in microseconds, so it also rises over a restart. */
   #lastChange = Date.now() * 1_000;
   /** For each catalog, at its id minus 1: its changes up to this number were in the state that this one copied at its start. */
@@ -158,6 +161,18 @@ export class Catalog {
     }
   };
 
+  /** Shows the stock to the console. Of many items, those that changed last are the ones that may be stale elsewhere. */
+  inspect(): TierContents {
+    const names = new Set<string>();
+    for (const name of this.#items.keys()) if (names.add(name).size === contentsLimits.items) break;
+    for (const name of this.#changedLast) names.add(name);
+    const items = [...names].map((name) => ({
+      name,
+      quantity: present(this.#items.get(name), name).quantity,
+    }));
+    return { stock: { size: this.#items.size, items } };
+  }
+
   /** Logs the stock, as the toy store's catalog does, and refills the items that are sold out. */
   async restock(): Promise<void> {
     const { rules, twins, emit } = this.#dependencies;
@@ -221,6 +236,9 @@ export class Catalog {
       priceMinor: priceMinor ?? old.priceMinor,
     };
     this.#items.set(name, item);
+    this.#changedLast = [...this.#changedLast.filter((other) => other !== name), name].slice(
+      -contentsLimits.items,
+    );
     const number = ++this.#lastChange;
     this.#lastChanges = this.#lastChanges.map((last, i) =>
       i + 1 === copy?.origin ? Math.max(last, copy.number ?? 0) : last,

@@ -125,8 +125,10 @@ export class OrderReplica {
 
   get status(): Omit<ProcessStatus, "rssBytes"> {
     const orders = this.#log.size;
-    if (!this.#hasLeader) return { orders };
+    const contents = { log: this.#log.inspect() };
+    if (!this.#hasLeader) return { orders, contents };
     return {
+      contents,
       state: this.#leader === this.#dependencies.id ? "leader" : "follower",
       ...(this.#leader !== undefined && { leader: this.#leader }),
       orders,
