@@ -172,6 +172,8 @@ const samples: readonly Sample[] = [
   ),
   sample(service.leaseRecall, { session: 3 }, 23, "03"),
   sample(service.leaseEnd, { session: 3 }, 24, "03"),
+  sample(service.surrenderRequest, { term: term(5) }, 83, "05"),
+  sample(service.surrender, { term: term(5) }, 84, "05"),
   sample(
     service.invalidation,
     { index, position: at, scope: { kind: "items", items: [itemId(1), itemId(300)] } },
