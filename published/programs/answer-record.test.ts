@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MarketItems } from "../protocol/market-items.ts";
-import { AnswerRecord, knownPath } from "./answer-record.ts";
+import { AnswerRecord, redactPath } from "./answer-record.ts";
 
 test("a logged path keeps its route, numbers and items, but none of a client's own text", () => {
   const items = new MarketItems([{ name: "Lego set", topic: "toys", priceMinor: 1, quantity: 1 }]);
-  const shown = (url: string): string => knownPath(url, new Set(["products", "topic"]), items);
+  const shown = (url: string): string => redactPath(url, new Set(["products", "topic"]), items);
   assert.equal(shown("/products/lego%20set?topic=toys"), "/products/Lego set?topic=toys");
   assert.equal(shown("/products/17/%1b[2J?key=%E0%"), "/products/17/…?…=…");
 });

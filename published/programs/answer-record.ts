@@ -11,7 +11,7 @@ import type { Reply } from "../protocol/messages.ts";
 const pathLengthMax = 200;
 
 /** Returns a path in which each part is a number, an item, a topic or one of `routeWords`. A client's own text becomes `…`. */
-export function knownPath(url: string, routeWords: ReadonlySet<string>, items: MarketItems): string {
+export function redactPath(url: string, routeWords: ReadonlySet<string>, items: MarketItems): string {
   return url.slice(0, pathLengthMax).replace(/[^/?=&]+/g, (part) => {
     const text = new URLSearchParams(`part=${part}`).get("part") ?? "";
     const isKnown = routeWords.has(text) || items.topics.has(text) || /^\d{1,15}$/.test(text);

@@ -17,7 +17,7 @@ import type { Codecs } from "../wires/all.ts";
 import { describeRoute, type WireRequest } from "../wires/codec/http-codec.ts";
 import { spacedJson, tryParseJson } from "../wires/codec/template.ts";
 import { error } from "../wires/codec/wire.ts";
-import { type AnswerRecord, knownPath } from "./answer-record.ts";
+import { type AnswerRecord, redactPath } from "./answer-record.ts";
 import type { ClientRoutes } from "./tier-server.ts";
 import type { TransportOptions } from "./transport.ts";
 
@@ -81,7 +81,7 @@ export function clientRoutes(
     const request = traceId(name, ++requestCount);
     const isDocumented = isExact && !http.url.startsWith("/api/");
     return times.measure(request, async () => {
-      const line = `${http.method} ${knownPath(http.url, routeWords, items)}`;
+      const line = `${http.method} ${redactPath(http.url, routeWords, items)}`;
       emit({ kind: "request-received", request, line });
       record.begin(request);
       const { reply, route, reason } = await (isDocumented

@@ -23,7 +23,7 @@ import { dialectNames } from "../../src/protocol/dialects.ts";
 import { judgeCluster } from "../../src/ui/model/judge-cluster.ts";
 import type { ObservedCluster } from "../../src/ui/model/observed-cluster.ts";
 import { clusterAfterEvents, type Recording } from "../../src/ui/model/recording.ts";
-import { type Finding, findInTiers, seenContents } from "../../src/ui/model/tier-findings.ts";
+import { type Finding, lastingFindings, seenContents } from "../../src/ui/model/tier-findings.ts";
 import { judgeTierPromises } from "../../src/ui/model/tier-verdicts.ts";
 import { applyFrame, emptyViewState, type ViewState } from "../../src/ui/model/view-state.ts";
 import {
@@ -161,7 +161,7 @@ async function assertBazaarStatements({ market, page, lives, history }: Trial): 
 function findingText(finding: Finding): string {
   switch (finding.kind) {
     case "failing":
-      return `failing ${finding.of}`;
+      return `failing ${finding.requestKind}`;
     case "lost":
       return `lost ${finding.order.number} ${finding.order.quantity} ${finding.order.name}`;
     case "stale":
@@ -194,7 +194,7 @@ function tierStatements(cluster: ObservedCluster): object {
     answers: (clients?.latest.slice(-3) ?? []).map(
       ({ line, status, cache }) => `${line} ${status} ${cache === "hit"}`,
     ),
-    findings: findInTiers(cluster).map(findingText).sort(),
+    findings: lastingFindings(cluster).map(findingText).sort(),
     broken: judgeTierPromises(cluster).flatMap(({ title, verdict }) => (verdict === "broken" ? [title] : [])),
     hasAlarm: judgeCluster(cluster).outage !== undefined,
     leader: cluster.leader,

@@ -436,7 +436,7 @@ function linkProblems({ links, engine }: ClusterStatus): readonly Problem[] {
   const { cuts = [], slows = [] } = links ?? {};
   const meaning =
     engine === "course"
-      ? "No message passes. One whose sender stops waiting is lost."
+      ? "Messages are held back until the link is healed. A message is lost if its caller times out before that."
       : "Data between them is held back, and arrives when the link is healed.";
   return [
     ...mergeOppositeLinkCuts(cuts).map(({ from, to, isOneWay }): Problem => {

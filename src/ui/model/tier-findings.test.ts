@@ -3,14 +3,14 @@ import { test } from "node:test";
 import type { TierContents } from "../../protocol/tier-contents.ts";
 import { makeClusterStatus } from "./cluster.test-support.ts";
 import type { ObservedCluster } from "./observed-cluster.ts";
-import { findInTiers } from "./tier-findings.ts";
+import { lastingFindings } from "./tier-findings.ts";
 
 const observe = (contents: Readonly<Record<string, TierContents>>): ObservedCluster =>
   makeClusterStatus(
     Object.fromEntries(Object.entries(contents).map(([name, each]) => [name, { contents: each }])),
   );
 const kinds = (now: ObservedCluster, before = now): readonly string[] =>
-  findInTiers({ ...now, earlier: before.processes }).map(({ kind }) => kind);
+  lastingFindings({ ...now, earlier: before.processes }).map(({ kind }) => kind);
 
 /** A log of `size` orders, of which only the last is shown. */
 const log = (last: number, size: number, hash = "a"): TierContents => ({

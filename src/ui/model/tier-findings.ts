@@ -18,7 +18,7 @@ export const differenceLastsMs = 900;
 export type Finding =
   | {
       readonly kind: "failing";
-      readonly of: ClientRequestKind;
+      readonly requestKind: ClientRequestKind;
       readonly count: number;
       readonly last: ClientAnswer;
     }
@@ -115,11 +115,11 @@ export function findDifferences({ processes, leader, isLeaderless }: ObservedClu
 }
 
 /** The requests that fail, and the differences that have lasted. */
-export function findInTiers(cluster: ObservedCluster): readonly Finding[] {
+export function lastingFindings(cluster: ObservedCluster): readonly Finding[] {
   const [clients] = seenContents(cluster.processes, "clients").values();
-  const failing = (["order", "look-up", "search", "query"] as const).flatMap((of): readonly Finding[] => {
-    const run = clients?.failing[of];
-    return run === undefined ? [] : [{ kind: "failing", of, ...run }];
+  const failing = (["order", "look-up", "search", "query"] as const).flatMap((requestKind): readonly Finding[] => {
+    const run = clients?.failing[requestKind];
+    return run === undefined ? [] : [{ kind: "failing", requestKind, ...run }];
   });
   const earlier = findDifferences({ ...cluster, processes: cluster.earlier ?? [] });
   const before = new Set(earlier.map((finding) => JSON.stringify(finding)));

@@ -6,7 +6,7 @@ import type { Problem } from "./problems.ts";
 import {
   type Finding,
   findDifferences,
-  findInTiers,
+  lastingFindings,
   orderIn,
   seenContents,
   seenStock,
@@ -22,9 +22,9 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
     [...(seenStock(processes).get(name) ?? [])].map(([server, units]) => `${server} has ${units}`).join(", ");
   switch (finding.kind) {
     case "failing": {
-      const { of, count, last } = finding;
+      const { requestKind, count, last } = finding;
       return [
-        `The last ${of} failed`,
+        `The last ${requestKind} failed`,
         `${last.line} got ${last.status}${count > 1 ? `. ${count} have failed in a row` : ""}.`,
       ];
     }
@@ -53,12 +53,12 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
 
 function listFacts(findings: readonly Finding[], cluster: ObservedCluster): string {
   const facts = findings.slice(0, factsShownMax).map((finding) => describe(finding, cluster)[1]);
-  return [...facts, ...(findings.length > factsShownMax ? ["There is more of this."] : [])].join(" ");
+  return [...facts, ...(findings.length > factsShownMax ? ["Further cases are not listed."] : [])].join(" ");
 }
 
 /** One problem for each sort of finding. */
 export function tierProblems(cluster: ObservedCluster): readonly Problem[] {
-  return [...Map.groupBy(findInTiers(cluster), (finding) => describe(finding, cluster)[0])].map(
+  return [...Map.groupBy(lastingFindings(cluster), (finding) => describe(finding, cluster)[0])].map(
     ([title, all]) => ({
       severity: all[0]?.kind === "failing" ? "critical" : "warning",
       title,
@@ -75,7 +75,7 @@ export interface TierVerdict extends Pick<PromiseVerdict, "verdict" | "evidence"
 /** Judges the promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
 export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdict[] {
   const { processes, leader, isLeaderless } = cluster;
-  const [lasting, present, stock] = [findInTiers(cluster), findDifferences(cluster), seenStock(processes)];
+  const [lasting, present, stock] = [lastingFindings(cluster), findDifferences(cluster), seenStock(processes)];
   const [clients] = seenContents(processes, "clients").values();
   const [cache] = seenContents(processes, "cache").values();
   const logs = seenContents(processes, "log");
@@ -89,7 +89,7 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
     const broken = lasting.filter(({ kind }) => kinds.includes(kind));
     if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
     if (present.some(({ kind }) => kinds.includes(kind)))
-      return { title, text, verdict: "not-judged", evidence: "The tiers are changing." };
+      return { title, text, verdict: "not-judged", evidence: "A difference was seen, but not yet for a second." };
     return {
       title,
       text,

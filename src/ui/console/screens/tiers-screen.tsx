@@ -4,7 +4,7 @@ import type { ClientAnswer } from "../../../protocol/tier-contents.ts";
 import { type ObservedCluster, unknownProcesses } from "../../model/observed-cluster.ts";
 import {
   type Finding,
-  findInTiers,
+  lastingFindings,
   orderIn,
   orderNumbers,
   seenContents,
@@ -161,7 +161,7 @@ function AnswersPicture({ cluster }: PictureProps): JSX.Element {
 }
 
 export function TiersView({ cluster }: { readonly cluster: ObservedCluster }): JSX.Element {
-  const props = { cluster, findings: findInTiers(cluster) };
+  const props = { cluster, findings: lastingFindings(cluster) };
   return (
     <div class="tiers">
       <CachePicture {...props} />
