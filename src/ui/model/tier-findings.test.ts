@@ -24,6 +24,12 @@ test("a follower that is always one order behind lacks no order for long", () =>
   assert.deepEqual(kinds(behind(90)), ["missing"]);
 });
 
+test("a follower that gets no orders is found, however fast the leader takes them", () => {
+  const leaderAt = (last: number): ObservedCluster =>
+    observe({ "order-1": log(5, 6), "order-3": log(last, last + 1) });
+  assert.deepEqual(kinds(leaderAt(900), leaderAt(500)), ["behind"]);
+});
+
 test("a difference in orders that are no longer shown is found by the logs' sizes or hashes", () => {
   assert.deepEqual(kinds(observe({ "order-1": log(90, 90), "order-3": log(90, 91) })), ["older-orders"]);
   assert.deepEqual(kinds(observe({ "order-1": log(90, 91, "b"), "order-3": log(90, 91) })), ["older-orders"]);

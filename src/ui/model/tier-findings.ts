@@ -26,6 +26,8 @@ export type Finding =
   | { readonly kind: "lost"; readonly server: string; readonly order: SeenOrder }
   | { readonly kind: "oversold"; readonly server: string; readonly name: string }
   | { readonly kind: "stale"; readonly name: string; readonly cached: number }
+  /** A log ends so far behind another that it lacks more orders than that one shows. `last` is -1 if it is empty. */
+  | { readonly kind: "behind"; readonly server: string; readonly last: number }
   | { readonly kind: "missing"; readonly server: string; readonly number: number }
   | { readonly kind: "differing"; readonly number: number }
   /** The logs' sizes or hashes show a difference that is too old for their `latest`. */
@@ -78,6 +80,11 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
       ...lacking.map((server) => ({ kind: "missing", server, number }) as const),
     ];
   });
+  // Under load, no number is shown for long enough to count as missing. But the end of a log that gets no orders stays.
+  const behind = [...logs].flatMap(([server, { latest }]): readonly Finding[] => {
+    const last = latest[0]?.number ?? -1;
+    return all.some(({ from }) => from > last + 1) ? [{ kind: "behind", server, last }] : [];
+  });
   // While orders arrive, the logs end at different numbers, and only their counts of skipped numbers can be compared.
   const gaps = ({ size, latest }: OrderLogContents): number => (latest[0]?.number ?? Number.NaN) - size;
   const hasOlder = all.some((a) =>
@@ -89,7 +96,7 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
     if (leader === null || kept === undefined || (kept !== null && isSameOrder(kept, order))) return [];
     return [{ kind: "lost", server: leader, order }];
   });
-  return [...lost, ...found, ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : [])];
+  return [...lost, ...behind, ...found, ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : [])];
 }
 
 /** The differences in one observation. Without a leader, each order server has orders of its own, so logs are not compared. */

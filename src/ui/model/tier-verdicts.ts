@@ -40,6 +40,10 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
         "The cache is stale",
         `${finding.name}: the cache has ${finding.cached}, ${stockOf(finding.name)}.`,
       ];
+    case "behind": {
+      const { server, last } = finding;
+      return ["The order logs differ", `${server} has no order${last < 0 ? "s" : ` after number ${last}`}.`];
+    }
     case "missing":
       return ["The order logs differ", `${finding.server} lacks order ${finding.number}.`];
     case "differing":
@@ -132,7 +136,7 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
           judge(
             "Same orders",
             "The replicas hold the same orders.",
-            ["missing", "differing", "older-orders"],
+            ["behind", "missing", "differing", "older-orders"],
             "Logs",
             logs.size > 1 ? logs.size : 0,
           ),
