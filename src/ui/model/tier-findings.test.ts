@@ -4,6 +4,7 @@ import type { TierContents } from "../../protocol/tier-contents.ts";
 import { makeClusterStatus } from "./cluster.test-support.ts";
 import type { ObservedCluster } from "./observed-cluster.ts";
 import { lastingFindings } from "./tier-findings.ts";
+import { judgeTierPromises } from "./tier-verdicts.ts";
 
 const observe = (contents: Readonly<Record<string, TierContents>>): ObservedCluster =>
   makeClusterStatus(
@@ -43,4 +44,13 @@ test("a cached item is stale only if a catalog has reported another quantity", (
       observe({ "frontend-1": cached, "catalog-1": { stock: { size: 99, items: [{ name, quantity }] } } }),
     );
   assert.deepEqual([beside("Fox", 5), beside("Tux", 1), beside("Tux", -1)], [[], [], ["oversold", "stale"]]);
+});
+
+test("the replicas are said to hold the same orders only if all of them are seen", () => {
+  const verdict = (...seen: readonly string[]): string | undefined =>
+    judgeTierPromises(observe(Object.fromEntries(seen.map((name) => [name, log(5, 6)])))).find(
+      ({ title }) => title === "Same orders",
+    )?.verdict;
+  assert.equal(verdict("order-1", "order-2", "order-3"), "holds");
+  assert.equal(verdict("order-2", "order-3"), "not-judged");
 });

@@ -7,7 +7,7 @@ import type {
   SeenOrder,
   TierContents,
 } from "../../protocol/tier-contents.ts";
-import type { ObservedCluster } from "./observed-cluster.ts";
+import { type ObservedCluster, unknownProcesses } from "./observed-cluster.ts";
 
 /**
  * Tiers also differ while a message is on its way, and they are not observed at the same instant. So a difference is
@@ -33,6 +33,13 @@ export type Finding =
   /** The logs' sizes or hashes show a difference that is too old for their `latest`. */
   | { readonly kind: "older-orders" }
   | { readonly kind: "unequal-stock"; readonly name: string; readonly spread: number };
+
+/** All servers of a tier, including those that are not observed. */
+export const serverNames = (cluster: ObservedCluster, tier: "order" | "catalog"): readonly string[] =>
+  [...cluster.processes, ...unknownProcesses(cluster)]
+    .filter(({ role }) => role === tier)
+    .sort((a, b) => a.id - b.id)
+    .map(({ name }) => name);
 
 /** One part of the contents, by the name of each tier that has reported it. A stopped tier's last report may be outdated. */
 export function seenContents<Part extends keyof TierContents>(

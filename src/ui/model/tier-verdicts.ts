@@ -10,6 +10,7 @@ import {
   orderIn,
   seenContents,
   seenStock,
+  serverNames,
 } from "./tier-findings.ts";
 
 const factsShownMax = 3;
@@ -76,31 +77,70 @@ export interface TierVerdict extends Pick<PromiseVerdict, "verdict" | "evidence"
   readonly text: string;
 }
 
-/** Judges the promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
-export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdict[] {
+/** A promise that is judged by comparing the tiers' contents. */
+interface ComparedPromise extends Pick<TierVerdict, "title" | "text"> {
+  readonly brokenBy: readonly Finding["kind"][];
+  readonly compared: readonly [what: string, count: number];
+  /** The servers that the promise covers, but whose contents are unknown. */
+  readonly unseen?: readonly string[];
+}
+
+/** The promises that this system's documents can express. Pygmy has no order numbers, and replicates no orders. */
+function comparedPromises(cluster: ObservedCluster): readonly ComparedPromise[] {
   const { processes, leader, isLeaderless } = cluster;
-  const [lasting, present, stock] = [lastingFindings(cluster), findDifferences(cluster), seenStock(processes)];
   const [clients] = seenContents(processes, "clients").values();
   const [cache] = seenContents(processes, "cache").values();
-  const logs = seenContents(processes, "log");
-  const judge = (
-    title: string,
-    text: string,
-    kinds: readonly Finding["kind"][],
-    what: string,
-    count: number,
-  ): TierVerdict => {
-    const broken = lasting.filter(({ kind }) => kinds.includes(kind));
-    if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
-    if (present.some(({ kind }) => kinds.includes(kind)))
-      return { title, text, verdict: "not-judged", evidence: "A difference was seen, but not yet for a second." };
-    return {
-      title,
-      text,
-      verdict: count > 0 ? "holds" : "not-judged",
-      evidence: `${what} compared: ${count}.`,
-    };
-  };
+  const [logs, catalogs] = [seenContents(processes, "log"), seenContents(processes, "stock")];
+  const stock = seenStock(processes);
+  const unseenCatalogs = serverNames(cluster, "catalog").filter((name) => !catalogs.has(name));
+  const cached = cache?.first.flatMap(({ items }) => items).filter(({ name }) => stock.has(name)) ?? [];
+  const kept = clients?.confirmed.filter(({ number }) => orderIn(logs.get(leader ?? ""), number)) ?? [];
+  const ofCatalogs: readonly ComparedPromise[] = [
+    {
+      title: "Same stock",
+      text: "The catalogs hold the same quantities.",
+      brokenBy: ["unequal-stock"],
+      compared: ["Items", [...stock.values()].filter(({ size }) => size > 1).length],
+      unseen: unseenCatalogs,
+    },
+  ];
+  const ofReplicas: readonly ComparedPromise[] = [
+    {
+      title: "Same orders",
+      text: "The replicas hold the same orders.",
+      brokenBy: ["behind", "missing", "differing", "older-orders"],
+      compared: ["Logs", logs.size > 1 ? logs.size : 0],
+      unseen: serverNames(cluster, "order").filter((name) => !logs.has(name)),
+    },
+    {
+      title: "Orders are kept",
+      text: "The leader has each confirmed order under its number.",
+      brokenBy: ["lost"],
+      compared: ["Latest orders", kept.length],
+    },
+  ];
+  return [
+    {
+      title: "Fresh cache",
+      text: "A cached quantity is the catalog's.",
+      brokenBy: ["stale"],
+      compared: ["Cached quantities", cached.length],
+    },
+    {
+      title: "Never oversold",
+      text: "No stock is below zero.",
+      brokenBy: ["oversold"],
+      compared: ["Items", stock.size],
+      unseen: unseenCatalogs,
+    },
+    ...(isLeaderless ? ofCatalogs : ofReplicas),
+  ];
+}
+
+/** Judges a published system's promises. A promise about several servers holds only if all of them are seen. */
+export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdict[] {
+  const [lasting, current] = [lastingFindings(cluster), findDifferences(cluster)];
+  const [clients] = seenContents(cluster.processes, "clients").values();
   const answered: TierVerdict = {
     title: "Answered",
     text: "No request of a client fails.",
@@ -109,44 +149,15 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
       ? `${clients.failed} of ${clients.answered} requests have failed since the front-end started.`
       : "The front-end's answers are unknown.",
   };
-  const cached = cache?.first.flatMap(({ items }) => items).filter(({ name }) => stock.has(name)) ?? [];
-  const kept = clients?.confirmed.filter(({ number }) => orderIn(logs.get(leader ?? ""), number)) ?? [];
-  const shared = [...stock.values()].filter(({ size }) => size > 1);
-  return [
-    answered,
-    judge(
-      "Fresh cache",
-      "A cached quantity is the catalog's.",
-      ["stale"],
-      "Cached quantities",
-      cached.length,
-    ),
-    judge("Never oversold", "No stock is below zero.", ["oversold"], "Items", stock.size),
-    ...(isLeaderless
-      ? [
-          judge(
-            "Same stock",
-            "The catalogs hold the same quantities.",
-            ["unequal-stock"],
-            "Items",
-            shared.length,
-          ),
-        ]
-      : [
-          judge(
-            "Same orders",
-            "The replicas hold the same orders.",
-            ["behind", "missing", "differing", "older-orders"],
-            "Logs",
-            logs.size > 1 ? logs.size : 0,
-          ),
-          judge(
-            "Orders are kept",
-            "The leader has each confirmed order under its number.",
-            ["lost"],
-            "Latest orders",
-            kept.length,
-          ),
-        ]),
-  ];
+  const judge = ({ title, text, brokenBy, compared, unseen = [] }: ComparedPromise): TierVerdict => {
+    const broken = lasting.filter(({ kind }) => brokenBy.includes(kind));
+    if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
+    if (current.some(({ kind }) => brokenBy.includes(kind)))
+      return { title, text, verdict: "not-judged", evidence: "A difference was seen, but not yet for a second." };
+    const [what, count] = compared;
+    const verdict = count > 0 && unseen.length === 0 ? "holds" : "not-judged";
+    const unknown = unseen.length > 0 ? ` Unknown: ${unseen.join(", ")}.` : "";
+    return { title, text, verdict, evidence: `${what} compared: ${count}.${unknown}` };
+  };
+  return [answered, ...comparedPromises(cluster).map(judge)];
 }

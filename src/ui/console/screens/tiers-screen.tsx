@@ -1,7 +1,7 @@
 /** What the tiers of a published system hold, side by side, and what their clients were told. */
 import type { JSX } from "preact";
 import type { ClientAnswer } from "../../../protocol/tier-contents.ts";
-import { type ObservedCluster, unknownProcesses } from "../../model/observed-cluster.ts";
+import type { ObservedCluster } from "../../model/observed-cluster.ts";
 import {
   type Finding,
   lastingFindings,
@@ -9,6 +9,7 @@ import {
   orderNumbers,
   seenContents,
   seenStock,
+  serverNames,
 } from "../../model/tier-findings.ts";
 import { orderText } from "../../model/tier-verdicts.ts";
 import { formatTimeOfDay, plural } from "../../shared/format.ts";
@@ -49,15 +50,9 @@ function Picture(props: {
   );
 }
 
-const serversOf = (cluster: ObservedCluster, tier: "order" | "catalog"): readonly string[] =>
-  [...cluster.processes, ...unknownProcesses(cluster)]
-    .filter(({ role }) => role === tier)
-    .sort((a, b) => a.id - b.id)
-    .map(({ name }) => name);
-
 function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
   const [cache] = seenContents(cluster.processes, "cache").values();
-  const [stock, catalogs] = [seenStock(cluster.processes), serversOf(cluster, "catalog")];
+  const [stock, catalogs] = [seenStock(cluster.processes), serverNames(cluster, "catalog")];
   const rows = (cache?.first ?? []).flatMap(({ topic, items }, place): readonly (readonly Cell[])[] => {
     if (items.length === 0)
       return [[[place + 1], ["no such item"], ["–"], ...catalogs.map((): Cell => ["–"])]];
@@ -81,7 +76,7 @@ function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
 }
 
 function OrderLogsPicture({ cluster, findings }: PictureProps): JSX.Element {
-  const [logs, servers] = [seenContents(cluster.processes, "log"), serversOf(cluster, "order")];
+  const [logs, servers] = [seenContents(cluster.processes, "log"), serverNames(cluster, "order")];
   const cell = (server: string, number: number): Cell => {
     const order = orderIn(logs.get(server), number);
     if (order === undefined) return [undefined];
@@ -120,7 +115,7 @@ function OrderLogsPicture({ cluster, findings }: PictureProps): JSX.Element {
 }
 
 function StockPicture({ cluster, findings }: PictureProps): JSX.Element {
-  const catalogs = serversOf(cluster, "catalog");
+  const catalogs = serverNames(cluster, "catalog");
   const rows = [...seenStock(cluster.processes)].map(([name, quantities]): readonly Cell[] => [
     [name, findings.some((f) => f.kind === "unequal-stock" && f.name === name) && "differs"],
     ...catalogs.map(
