@@ -29,6 +29,7 @@ const isFrontendDown = (cluster: ObservedCluster): boolean =>
 const noFrontendProblem: Problem = {
   severity: "critical",
   title: "Clients are not served: no front-end works",
+  outage: "Clients are not served",
   meaning: "Every request needs a front-end.",
 };
 
@@ -42,7 +43,7 @@ function judgePublished(cluster: ObservedCluster): Judgment {
   const isUnknown = unknownProcesses(cluster).some(({ role }) => role === "frontend");
   const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
   const problems = findProblems(cluster, [...ofFrontend, ...seen]);
-  return { outage: isDown ? "Clients are not served" : seen[0]?.title, problems };
+  return { outage: isDown ? noFrontendProblem.outage : seen[0]?.title, problems };
 }
 
 export function judgeCluster(cluster: ObservedCluster): Judgment {
@@ -50,6 +51,5 @@ export function judgeCluster(cluster: ObservedCluster): Judgment {
   const ofOrders = orderProblems(cluster);
   const problems = findProblems(cluster, ofOrders);
   const worst = [...ofOrders, ...problems].find(({ severity }) => severity === "critical");
-  // A title has the form "effect: cause", except for that of Bazaar's election.
-  return { outage: worst?.title.replace("No replica leads", "Orders wait").split(":")[0], problems };
+  return { outage: worst?.outage ?? worst?.title, problems };
 }

@@ -31,6 +31,8 @@ export interface Problem {
   /** A `critical` problem affects clients. A `notice` resolves by itself. */
   readonly severity: "critical" | "warning" | "notice";
   readonly title: string;
+  /** What clients notice, in a few words, if the title says more or something else. */
+  readonly outage?: string;
   readonly meaning: string;
   readonly remedy?: {
     readonly advice: string;
@@ -114,10 +116,12 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
     return [{ severity: "critical", title, meaning, remedy: { advice } }];
   }
   if (spare < 0 && (!usesEmbeddedLog(cluster) || replicas === 1)) {
+    const outage = cluster.engine === "course" ? "Orders fail" : "Orders wait";
     return [
       {
         severity: "critical",
-        title: `Orders ${cluster.engine === "course" ? "fail" : "wait"}: no order replica works`,
+        title: `${outage}: no order replica works`,
+        outage,
         meaning: "Orders continue once one does.",
         remedy,
       },
@@ -128,13 +132,14 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
       {
         severity: "critical",
         title: "Orders wait: there is no majority",
+        outage: "Orders wait",
         meaning: `${connected} of ${replicas} order replicas work and reach each other. Orders continue once ${needed} do.${areLogsIntact(cluster) ? " Acknowledged orders are safe." : ""}`,
         remedy,
       },
     ];
   }
   if (cluster.leader !== null || cluster.engine === "course") return [];
-  return [{ severity: "critical", title: "No replica leads", meaning: missingLeaderText(cluster) }];
+  return [{ severity: "critical", title: "No replica leads", outage: "Orders wait", meaning: missingLeaderText(cluster) }];
 }
 
 function missingLeaderText(cluster: ClusterStatus): string {
