@@ -22,6 +22,16 @@ test("Bazaar's outages follow from its rules, but none is predicted for a publis
 
 test("no outage is concluded from what is unknown", () => {
   assert.equal(outage({ isPartial: true }, "order-2", "order-3"), undefined);
-  const externalTiers = [{ name: "catalog-2", role: "catalog", id: 2, host: "127.0.0.1", port: 1 }] as const;
-  assert.equal(outage({ engine: "course", protocol: "pygmy", externalTiers }, "catalog-1"), undefined);
+});
+
+test("a user's own front-end causes no outage, and only Replay blames the logs for not knowing it", () => {
+  const own = { name: "frontend-1", role: "frontend", id: 1, host: "127.0.0.1", port: 1 } as const;
+  const cluster = makeClusterStatus({}, { engine: "course", protocol: "flask" });
+  const processes = cluster.processes.filter(({ name }) => name !== own.name);
+  const judge = (source: Partial<ObservedCluster>): unknown => {
+    const { outage, problems } = judgeCluster({ ...cluster, processes, ...source });
+    return [outage, problems.some(({ title }) => title.includes("partly unknown"))];
+  };
+  assert.deepEqual(judge({ externalTiers: [own] }), [undefined, false]);
+  assert.deepEqual(judge({ unknown: [own] }), [undefined, true]);
 });

@@ -40,7 +40,8 @@ function orderProblems(cluster: ObservedCluster): readonly Problem[] {
 
 function judgePublished(cluster: ObservedCluster): Judgment {
   const [seen, isDown] = [tierProblems(cluster), isFrontendDown(cluster)];
-  const isUnknown = unknownProcesses(cluster).some(({ role }) => role === "frontend");
+  // Only Replay has `unknown`. The live screens name a user's own front-end as such.
+  const isUnknown = cluster.unknown?.some(({ role }) => role === "frontend");
   const ofFrontend = isDown ? [noFrontendProblem] : isUnknown ? [partialStateProblem] : [];
   const problems = findProblems(cluster, [...ofFrontend, ...seen]);
   return { outage: isDown ? noFrontendProblem.outage : seen[0]?.title, problems };
