@@ -20,7 +20,7 @@ export function courseServers(protocol: DialectName | undefined) {
   return { hasLeader, orders: hasLeader ? 3 : 2, catalogs: hasLeader ? 1 : 2 };
 }
 
-/** The names of all processes of a published system that has `orders` order servers. */
+/** The names of all processes of a published system that has `orders` order servers, and no further catalogs. */
 export const courseProcessNames = (protocol: DialectName, orders: number): readonly string[] =>
   Object.entries({ order: orders, catalog: courseServers(protocol).catalogs, frontend: 1 }).flatMap(
     ([role, length]) => Array.from({ length }, (_, i) => `${role}-${i + 1}`),

@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -17,6 +18,7 @@ import { eventually, poll } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { present } from "../../src/lib/assert.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { dialectNames } from "../../src/protocol/dialects.ts";
@@ -32,7 +34,7 @@ import {
   launchChromium,
   skipWithoutChromium,
 } from "./browser.test-support.ts";
-import { registerCleanup, startMarket } from "./market.test-support.ts";
+import { registerCleanup, startMarket, temporaryDirectory } from "./market.test-support.ts";
 import { initialQuantity, TierWitness, toys } from "./tier-witness.test-support.ts";
 
 const systems = ["bazaar", ...dialectNames] as const;
@@ -424,4 +426,32 @@ test("the console says truly who is up, who leads, what clients get, and what pu
   concurrency: 3,
 }, async (t) => {
   await Promise.all(systems.toReversed().map((system) => t.test(system, (part) => drawFaults(part, system))));
+});
+
+test("a user's own tier and a stopped tier are unknown, on the screens Tiers, Promises and Replay", {
+  skip: skipWithoutChromium,
+}, async (t) => {
+  const port = await choosePort();
+  const entries: Record<string, unknown> = { "frontend-1": `127.0.0.1:${port}` };
+  for (const name of ["order-1", "order-2", "catalog-1", "catalog-2", "catalog-3"])
+    entries[name] = { address: `127.0.0.1:${await choosePort()}`, mine: name === "catalog-3" };
+  const addresses = join(temporaryDirectory(t), "addresses.json");
+  writeFileSync(addresses, JSON.stringify(entries));
+  const words = ["--protocol", "pygmy", "--addresses", addresses];
+  const market = await startMarket(t, { definition: toyMarket(7), port, words }, { awaitsLeader: false });
+  await market.killAndKeepDown("catalog-2");
+  browser ??= launchChromium();
+  const tab = await (await browser).newPage();
+  registerCleanup(t, () => tab.close());
+  tab.setDefaultTimeout(settleTimeoutMs);
+  await tab.goto((await openConsole(t, market)).address);
+  for (const screen of ["Tiers", "Replay"]) {
+    await tab.getByRole("link", { name: screen, exact: true }).click();
+    await tab.getByRole("heading", { name: screen, exact: true }).waitFor();
+    for (const name of ["Item catalog-1 catalog-2 catalog-3", "Tux 7 unknown unknown"])
+      await tab.getByRole("row", { name, exact: true }).waitFor();
+  }
+  await tab.getByRole("link", { name: "Promises", exact: true }).click();
+  const promise = tab.locator(".promise.not-judged", { hasText: "Never oversold" });
+  await promise.getByText("Unknown: catalog-2, catalog-3.").waitFor();
 });

@@ -77,12 +77,17 @@ function evenlySpacedTimes(from: number, to: number): readonly number[] {
   return Array.from({ length: Math.ceil((to - from) / stepMs) + 1 }, (_, i) => from + i * stepMs);
 }
 
-/** Reads which system a data directory runs. Returns nothing if its cluster file is unreadable. */
-function readSystem(directory: string): Pick<Recording, "engine" | "protocol" | "names"> {
+/**
+ * Reads which system a data directory runs. Returns nothing if its cluster file is unreadable. That file does not know
+ * Pygmy's further catalogs, and one that the user runs logs nothing, so only the `latest` status names it.
+ */
+function readSystem(directory: string, latest?: ClusterStatus): Pick<Recording, "engine" | "protocol" | "names"> {
   const parsed = readClusterFile(directory);
   if (parsed?.kind !== "valid") return {};
   const { engine, protocol = defaultCourseProtocol, orders } = parsed.file;
-  return engine === "course" ? { engine, protocol, names: courseProcessNames(protocol, orders) } : { engine };
+  if (engine !== "course") return { engine };
+  const external = latest?.externalTiers?.map(({ name }) => name) ?? [];
+  return { engine, protocol, names: [...courseProcessNames(protocol, orders), ...external] };
 }
 
 export class LiveMarket {
@@ -160,7 +165,9 @@ export class LiveMarket {
     const regular = evenlySpacedTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
     const [counts = [], orders = []] = countOrders(directory, [times, regular]) ?? [];
     const { market, resource } = first;
-    return { market, resource, ...readSystem(directory), start, readAt, events: shown, counts, orders };
+    const status = this.#latestFrameByKind.get("status");
+    const system = readSystem(directory, status?.kind === "status" ? status.cluster : undefined);
+    return { market, resource, ...system, start, readAt, events: shown, counts, orders };
   }
 
   /** Calls `observer` with every new frame. An observer is passive: frames are produced only while there is a subscriber. */
