@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
+import { judgePromises } from "../../lab/console/verdicts.ts";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { storyTitles } from "../../lab/playground/protocol.ts";
@@ -193,7 +194,27 @@ test("while simulated shoppers run, the Promises screen reports that the guarant
   await page().getByRole("button", { name: "Let them shop" }).waitFor();
 });
 
-test("a violated guarantee is shown with the facts that prove the violation", { skip }, async (t) => {
+test("a violated guarantee of Bazaar is shown with the history that proves it", { skip }, async (t) => {
+  // No fault makes Bazaar break a promise, so this page gets the verdicts on an invented violation.
+  const history = `shopper 1 was told order 3 of ${htmlItemName}`;
+  const promises = judgePromises({
+    ...{ at: 1, operations: 2, orders: 1, reads: 0, verified: 0, repeated: 0, failed: 0, errors: 0, gapMs: 0 },
+    states: { kind: "equal", position: 1, hash: "a" },
+    violations: [{ rule: "lost-order", history }],
+    mismatches: [],
+  });
+  const other = await present(browser, "the browser").newPage();
+  t.after(() => other.close());
+  other.setDefaultTimeout(pageTimeoutMs);
+  const body = `${JSON.stringify({ kind: "promises", at: 1, promises })}\n`;
+  await other.route("**/api/stream", (route) => route.fulfill({ body }));
+  const { origin, hash } = new URL(page().url());
+  await other.goto(`${origin}/promises${hash}`);
+  const broken = other.locator(".promise.broken", { hasText: "Durable" });
+  assert.equal(await broken.locator("pre").textContent(), history);
+});
+
+test("a published system's broken promise is shown with the facts that prove the violation", { skip }, async (t) => {
   // Use the course systems' replication protocol to provoke a violation: it loses orders if its leader dies before
   // replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });
