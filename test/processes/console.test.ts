@@ -198,7 +198,17 @@ test("a violated guarantee of Bazaar is shown with the history that proves it", 
   // No fault makes Bazaar break a promise, so this page gets the verdicts on an invented violation.
   const history = `shopper 1 was told order 3 of ${htmlItemName}`;
   const promises = judgePromises({
-    ...{ at: 1, operations: 2, orders: 1, reads: 0, verified: 0, repeated: 0, failed: 0, errors: 0, gapMs: 0 },
+    ...{
+      at: 1,
+      operations: 2,
+      orders: 1,
+      reads: 0,
+      verified: 0,
+      repeated: 0,
+      failed: 0,
+      errors: 0,
+      gapMs: 0,
+    },
     states: { kind: "equal", position: 1, hash: "a" },
     violations: [{ rule: "lost-order", history }],
     mismatches: [],
@@ -214,7 +224,9 @@ test("a violated guarantee of Bazaar is shown with the history that proves it", 
   assert.equal(await broken.locator("pre").textContent(), history);
 });
 
-test("a published system's broken promise is shown with the facts that prove the violation", { skip }, async (t) => {
+test("a published system's broken promise is shown with the facts that prove the violation", {
+  skip,
+}, async (t) => {
   // Use the course systems' replication protocol to provoke a violation: it loses orders if its leader dies before
   // replicating them.
   const unsafe = await startMarket(t, { catalogs: 1, words: ["--log", "course", "--control", "--lab"] });

@@ -81,7 +81,10 @@ function evenlySpacedTimes(from: number, to: number): readonly number[] {
  * Reads which system a data directory runs. Returns nothing if its cluster file is unreadable. That file does not know
  * Pygmy's further catalogs, and one that the user runs logs nothing, so only the `latest` status names it.
  */
-function readSystem(directory: string, latest?: ClusterStatus): Pick<Recording, "engine" | "protocol" | "names"> {
+function readSystem(
+  directory: string,
+  latest?: ClusterStatus,
+): Pick<Recording, "engine" | "protocol" | "names"> {
   const parsed = readClusterFile(directory);
   if (parsed?.kind !== "valid") return {};
   const { engine, protocol = defaultCourseProtocol, orders } = parsed.file;

@@ -139,7 +139,14 @@ export function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
     ];
   }
   if (cluster.leader !== null || cluster.engine === "course") return [];
-  return [{ severity: "critical", title: "No replica leads", outage: "Orders wait", meaning: missingLeaderText(cluster) }];
+  return [
+    {
+      severity: "critical",
+      title: "No replica leads",
+      outage: "Orders wait",
+      meaning: missingLeaderText(cluster),
+    },
+  ];
 }
 
 function missingLeaderText(cluster: ClusterStatus): string {

@@ -103,7 +103,12 @@ function logDifferences(rows: readonly ProcessRow[], leader: string | null): rea
     if (leader === null || kept === undefined || (kept !== null && isSameOrder(kept, order))) return [];
     return [{ kind: "lost", server: leader, order }];
   });
-  return [...lost, ...behind, ...found, ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : [])];
+  return [
+    ...lost,
+    ...behind,
+    ...found,
+    ...(hasOlder && found.length === 0 ? [{ kind: "older-orders" } as const] : []),
+  ];
 }
 
 /** The differences in one observation. Without a leader, each order server has orders of its own, so logs are not compared. */
@@ -131,10 +136,12 @@ export function findDifferences({ processes, leader, isLeaderless }: ObservedClu
 /** The requests that fail, and the differences that have lasted. */
 export function lastingFindings(cluster: ObservedCluster): readonly Finding[] {
   const [clients] = seenContents(cluster.processes, "clients").values();
-  const failing = (["order", "look-up", "search", "query"] as const).flatMap((requestKind): readonly Finding[] => {
-    const run = clients?.failing[requestKind];
-    return run === undefined ? [] : [{ kind: "failing", requestKind, ...run }];
-  });
+  const failing = (["order", "look-up", "search", "query"] as const).flatMap(
+    (requestKind): readonly Finding[] => {
+      const run = clients?.failing[requestKind];
+      return run === undefined ? [] : [{ kind: "failing", requestKind, ...run }];
+    },
+  );
   const earlier = findDifferences({ ...cluster, processes: cluster.earlier ?? [] });
   const before = new Set(earlier.map((finding) => JSON.stringify(finding)));
   // Removing each match also drops repetitions: an item can be cached alone, and in the reply to a search.

@@ -153,7 +153,12 @@ export function judgeTierPromises(cluster: ObservedCluster): readonly TierVerdic
     const broken = lasting.filter(({ kind }) => brokenBy.includes(kind));
     if (broken.length > 0) return { title, text, verdict: "broken", evidence: listFacts(broken, cluster) };
     if (current.some(({ kind }) => brokenBy.includes(kind)))
-      return { title, text, verdict: "not-judged", evidence: "A difference was seen, but not yet for a second." };
+      return {
+        title,
+        text,
+        verdict: "not-judged",
+        evidence: "A difference was seen, but not yet for a second.",
+      };
     const [what, count] = compared;
     const verdict = count > 0 && unseen.length === 0 ? "holds" : "not-judged";
     const unknown = unseen.length > 0 ? ` Unknown: ${unseen.join(", ")}.` : "";
