@@ -50,7 +50,7 @@ export interface DoctorFacts {
 /** What `doctor --json` prints. */
 export interface DoctorReport {
   /** The findings, sorted with the most important first. */
-  readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
+  readonly findings: readonly (Required<Omit<Problem, "remedy" | "outage">> & { readonly advice?: string })[];
   /** The topics that `doctor` could not check, because it could not gather the data for them. */
   readonly unchecked: readonly { readonly topic: ProblemTopic; readonly reason: string }[];
   readonly passed: readonly ProblemTopic[];
