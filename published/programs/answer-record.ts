@@ -10,12 +10,12 @@ import type { Reply } from "../protocol/messages.ts";
 
 const pathLengthMax = 200;
 
-/** Returns a path in which each part is a number, an item, a topic or one of `routeWords`. A client's own text becomes `…`. */
+/** Keeps each part of a path as it was sent if it is a number, an item, a topic or one of `routeWords`. Any other becomes `…`. */
 export function redactPath(url: string, routeWords: ReadonlySet<string>, items: MarketItems): string {
   return url.slice(0, pathLengthMax).replace(/[^/?=&]+/g, (part) => {
     const text = new URLSearchParams(`part=${part}`).get("part") ?? "";
     const isKnown = routeWords.has(text) || items.topics.has(text) || /^\d{1,15}$/.test(text);
-    return isKnown ? text : (items.find(text)?.name ?? "…");
+    return isKnown || items.find(text) ? part : "…";
   });
 }
 
@@ -58,7 +58,8 @@ export class AnswerRecord {
     this.#replies.delete(request);
     const last: ClientAnswer = {
       ...{ at: Date.now(), ...sent, ...(reply && factsOf(reply)) },
-      ...(sent.status >= 500 && { hasFailed: true }),
+      // A refusal is an answer, although Asterix sends one with the status 500.
+      ...(sent.status >= 500 && reply?.kind !== "refused" && { hasFailed: true }),
     };
     const { answered, failed, latest, confirmed, failing } = this.answers;
     const run = kind && last.hasFailed && { count: (failing[kind]?.count ?? 0) + 1, last };

@@ -127,7 +127,7 @@ function toCommandFailure(error: unknown): CommandFailure {
       return error as CommandFailure;
     case "NotRunning":
       return new CommandFailure(exitCodes.unreachable, error.message, [
-        "Start a market with `npm start`, or give the data directory of a running one with --data DIR.",
+        "If your market runs, give its data directory with --data DIR. `npm start` starts the default market.",
       ]);
     case "OperatingFailure":
       return new CommandFailure(exitCodes.failure, error.message);

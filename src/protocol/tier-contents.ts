@@ -33,7 +33,7 @@ export interface ClientAnswer {
   readonly status: number;
   /** Set if a server gave no usable answer. */
   readonly hasFailed?: true;
-  /** Why the request was refused. Some systems send a refusal with the status 200. */
+  /** Why the request was refused. Some systems send a refusal with the status 200 or 500. */
   readonly reason?: string | undefined;
   readonly item?: SeenItem;
   readonly order?: SeenOrder;

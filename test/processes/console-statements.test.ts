@@ -454,4 +454,7 @@ test("a user's own tier and a stopped tier are unknown, on the screens Tiers, Pr
   await tab.getByRole("link", { name: "Promises", exact: true }).click();
   const promise = tab.locator(".promise.not-judged", { hasText: "Never oversold" });
   await promise.getByText("Unknown: catalog-2, catalog-3.").waitFor();
+  assert.equal(await tab.getByText("verify every answer").count(), 0);
+  await tab.getByRole("link", { name: "Processes", exact: true }).click();
+  await tab.locator(".problem", { hasText: "catalog-3 is yours" }).getByText("For information").waitFor();
 });

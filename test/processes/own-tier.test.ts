@@ -61,6 +61,7 @@ test("`up` leaves out the user's tier, which leads the others, and the subcomman
   assert.equal(await own.stop("SIGINT"), 0);
   assert.match(own.output.stdout, /stopped\n$/);
   assert.equal(await order(), 200);
+  await assertAnswers(`kill order-1 ${ours}`, 0, /order-1 was killed\s*$/);
   await assertAnswers(`kill leader ${ours}`, 0, /order-2 was killed.*no failover.*--stay-down/);
   await assertAnswers(`${tier} ${ours}`, 2, /in use by process/);
   assert.equal(await market.stop(), 0);

@@ -203,7 +203,7 @@ test("docs/configuration.md passes flags through npm, and a variable overrides i
   for (const line of [/min-access +shop/, /host +127\.0\.0\.2/]) assert.match(settings, line);
 });
 
-test("docs/course/published-protocol.md loses a confirmed order, and shows a stale item", async (t) => {
+test("docs/course/published-protocol.md loses a confirmed order, shows a stale item, and gives one number twice", async (t) => {
   const reader = await GuideReader.open(t);
   const block = (text: string) => codeBlock("course/published-protocol", text);
   reader.replacements.set("/tmp/course", "course").set("curl", "curl -s -w '\\n'");
@@ -214,6 +214,9 @@ test("docs/course/published-protocol.md loses a confirmed order, and shows a sta
   const [before, placed, after] = await replies("--one-way");
   assert.match(`${before}\n${placed}`, /BoarCo.*\n.*transaction_number/);
   assert.equal(after, before);
+  const [first = "", second] = await replies("resume all");
+  assert.match(first, /transaction_number/);
+  assert.equal(second, first);
 });
 
 const publishedSystems = readGuide("published-systems");

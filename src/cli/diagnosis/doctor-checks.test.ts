@@ -6,6 +6,7 @@ import type { Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
 import { backupSourceFailureMessages, lostLogRefusal } from "../../protocol/recovery-advice.ts";
 import { makeClusterStatus as plainCluster } from "../../ui/model/cluster.test-support.ts";
+import { judgeCluster } from "../../ui/model/judge-cluster.ts";
 import { type DoctorFacts, diagnose } from "./doctor-checks.ts";
 
 const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
@@ -308,4 +309,19 @@ test("on PostgreSQL, the topic `tls` passes only if the connection is known to b
     const isPlain = findings.some(({ title }) => title.includes("PostgreSQL without TLS"));
     assert.equal(isPlain, engineTransport === "plain");
   }
+});
+
+test("doctor says how far a published replica is behind, which the console leaves to its comparison of the logs", () => {
+  const cluster = plainCluster(
+    { "order-2": { position: 20_100 }, "order-3": { position: 20_100 } },
+    { engine: "course" },
+  );
+  const lags = (all: readonly { title: string; meaning: string }[]): readonly string[] =>
+    all
+      .filter(({ title }) => title.includes("far behind"))
+      .map(({ title, meaning }) => `${title}. ${meaning}`);
+  assert.deepEqual(lags(diagnose({ cluster } as DoctorFacts).findings), [
+    "order-1 is far behind the leader. It has 20000 fewer orders.",
+  ]);
+  assert.deepEqual(lags(judgeCluster(cluster).problems), []);
 });

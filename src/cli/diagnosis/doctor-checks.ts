@@ -13,6 +13,7 @@ import {
   bySeverity,
   findProblems,
   hostText,
+  lagProblem,
   type Problem,
   type ProblemTopic,
   problemTopics,
@@ -496,8 +497,14 @@ function isTopicApplicable(topic: ProblemTopic, cluster: ClusterStatus): boolean
 /** Runs all checks. Identical findings from several processes are listed once. */
 export function diagnose(facts: DoctorFacts): DoctorReport {
   // The published protocols have none of the features that the other checks are about.
-  if (facts.cluster.engine === "course")
-    return { findings: findProblems(facts.cluster).map(problemToFinding), unchecked: [], passed: [] };
+  if (facts.cluster.engine === "course") {
+    const lags = facts.cluster.processes.flatMap((row) => lagProblem(row, facts.cluster));
+    return {
+      findings: [...findProblems(facts.cluster), ...lags].map(problemToFinding),
+      unchecked: [],
+      passed: [],
+    };
+  }
   const found = checks.flatMap((check) => check(facts));
   const distinct = new Map(found.map((one) => [`${one.title} ${one.meaning}`, one]));
   const findings = [...distinct.values()].sort(bySeverity).map(problemToFinding);

@@ -28,7 +28,7 @@ export type ProblemTopic = (typeof problemTopics)[number];
 export interface Problem {
   /** The area of the market that the problem concerns. The default is `processes`. */
   readonly topic?: ProblemTopic;
-  /** A `critical` problem affects clients. A `notice` resolves by itself. */
+  /** A `critical` problem affects clients. A `notice` only informs. */
   readonly severity: "critical" | "warning" | "notice";
   readonly title: string;
   /** What clients notice, in a few words, if the title says more or something else. */
@@ -378,8 +378,21 @@ function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Pro
   ];
 }
 
-function replicaProblem(row: ProcessRow, leaderPosition: number, cluster: ClusterStatus): readonly Problem[] {
-  const { name, life, state, recovering, inDoubt, diskFull, diskHangsMs, silent, position } = row;
+/** Reports a running replica that is far behind the leader. For a published system, the console compares the logs instead. */
+export function lagProblem(
+  row: ProcessRow,
+  { processes, leader, engine }: ClusterStatus,
+): readonly Problem[] {
+  const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
+  const lag = leaderPosition - (row.position ?? leaderPosition);
+  if (row.life !== "ready" || !isOrderReplica(row) || lag <= normalLagCommandsMax) return [];
+  const meaning =
+    engine === "course" ? `It has ${lag} fewer orders.` : "It is catching up. Orders do not wait for it.";
+  return [{ severity: "notice", title: `${row.name} is far behind the leader`, meaning }];
+}
+
+function replicaProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
+  const { name, life, state, recovering, inDoubt, diskFull, diskHangsMs, silent } = row;
   if (life !== "ready") return [];
   const problems: Problem[] = [];
   if (silent) {
@@ -422,15 +435,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number, cluster: Cluste
         "The end of its log was damaged. Until it has caught up, its vote for a leader counts only in a unanimous election. Keep the other replicas running.",
     });
   }
-  const lag = cluster.engine === "course" ? 0 : leaderPosition - (position ?? leaderPosition);
-  if (isOrderReplica(row) && lag > normalLagCommandsMax) {
-    problems.push({
-      severity: "notice",
-      title: `${name} is far behind the leader`,
-      meaning: "It is catching up. Orders do not wait for it.",
-    });
-  }
-  return problems;
+  return cluster.engine === "course" ? problems : [...problems, ...lagProblem(row, cluster)];
 }
 
 /** Lists the cut links, merging two opposite one-way cuts into one two-way cut. */
@@ -487,8 +492,7 @@ export function findProblems(
   cluster: ObservedCluster,
   ofOrders: readonly Problem[] = majorityProblem(cluster),
 ): readonly Problem[] {
-  const { processes, leader } = cluster;
-  const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
+  const { processes } = cluster;
   const found = [
     ...engineAndClockProblems(cluster),
     ...ofOrders,
@@ -501,7 +505,7 @@ export function findProblems(
     ...hostProblems(cluster),
     ...drainProblems(cluster),
     ...processes.flatMap((row) => lifecycleProblem(row, cluster)),
-    ...processes.flatMap((row) => replicaProblem(row, leaderPosition, cluster)),
+    ...processes.flatMap((row) => replicaProblem(row, cluster)),
     ...linkProblems(cluster),
   ];
   return found.toSorted(bySeverity);

@@ -4,7 +4,7 @@ import type { TierContents } from "../../protocol/tier-contents.ts";
 import { makeClusterStatus } from "./cluster.test-support.ts";
 import type { ObservedCluster } from "./observed-cluster.ts";
 import { lastingFindings } from "./tier-findings.ts";
-import { judgeTierPromises } from "./tier-verdicts.ts";
+import { judgeTierPromises, tierProblems } from "./tier-verdicts.ts";
 
 const observe = (contents: Readonly<Record<string, TierContents>>): ObservedCluster =>
   makeClusterStatus(
@@ -53,4 +53,16 @@ test("the replicas are said to hold the same orders only if all of them are seen
     )?.verdict;
   assert.equal(verdict("order-1", "order-2", "order-3"), "holds");
   assert.equal(verdict("order-2", "order-3"), "not-judged");
+});
+
+test("the worst finding comes first, and no fact is stated twice", () => {
+  const stock = (quantity: number): TierContents => ({
+    stock: { size: 1, items: [{ name: "Tux", quantity }] },
+  });
+  const latest = [6, 5].map((number) => ({ number, name: "Fox", side: "buy", quantity: 1 }) as const);
+  const logs = { "order-1": log(5, 6), "order-3": { log: { size: 7, hash: "b", from: 5, latest } } };
+  assert.deepEqual(kinds(observe({ ...logs, "catalog-1": stock(-1) })), ["oversold", "differing", "missing"]);
+  const oversold = observe({ "order-1": stock(-1), "catalog-1": stock(-1) });
+  const [problem] = tierProblems({ ...oversold, earlier: oversold.processes });
+  assert.equal(problem?.meaning.match(/Tux/g)?.length, 1);
 });

@@ -133,7 +133,12 @@ export function findDifferences({ processes, leader, isLeaderless }: ObservedClu
   return [...(isLeaderless ? [] : logDifferences(processes, leader)), ...ofStock, ...stale];
 }
 
-/** The requests that fail, and the differences that have lasted. */
+const severityRank: Readonly<Record<Finding["kind"], number>> = {
+  ...{ failing: 0, lost: 1, oversold: 2, differing: 3 },
+  ...{ behind: 4, missing: 4, "older-orders": 4, "unequal-stock": 4, stale: 5 },
+};
+
+/** The requests that fail, and the differences that have lasted, the worst first. */
 export function lastingFindings(cluster: ObservedCluster): readonly Finding[] {
   const [clients] = seenContents(cluster.processes, "clients").values();
   const failing = (["order", "look-up", "search", "query"] as const).flatMap(
@@ -148,5 +153,5 @@ export function lastingFindings(cluster: ObservedCluster): readonly Finding[] {
   return [
     ...failing,
     ...findDifferences(cluster).filter((finding) => before.delete(JSON.stringify(finding))),
-  ];
+  ].sort((a, b) => severityRank[a.kind] - severityRank[b.kind]);
 }

@@ -57,8 +57,9 @@ function describe(finding: Finding, { processes }: ObservedCluster): readonly [t
 }
 
 function listFacts(findings: readonly Finding[], cluster: ObservedCluster): string {
-  const facts = findings.slice(0, factsShownMax).map((finding) => describe(finding, cluster)[1]);
-  return [...facts, ...(findings.length > factsShownMax ? ["Further cases are not listed."] : [])].join(" ");
+  const facts = [...new Set(findings.map((finding) => describe(finding, cluster)[1]))];
+  const more = facts.length > factsShownMax ? ["Further cases are not listed."] : [];
+  return [...facts.slice(0, factsShownMax), ...more].join(" ");
 }
 
 /** One problem for each sort of finding. */

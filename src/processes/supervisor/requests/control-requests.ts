@@ -43,9 +43,8 @@ const untilHealText = "until `heal`";
 /** Shorter than the time for which a subcommand waits for its reply. */
 const readyPolling = { withinMs: 25_000, everyMs: 20 };
 
-/** Explains why a published protocol may not notice that an order server was killed. Empty for other markets. */
-function failoverAdvice({ protocol, isLeaderless }: Supervisor["market"]): string {
-  if (protocol === undefined || isLeaderless) return "";
+/** Explains why a published protocol may not notice that its leader was killed. */
+function failoverAdvice({ protocol }: Supervisor["market"]): string {
   const probe = protocol === "asterix" ? "order" : "heartbeat";
   return `, and restarts at once. A leader that is back before the next ${probe} causes no failover; to see one, add --stay-down.`;
 }
@@ -98,12 +97,17 @@ const handlers: { readonly [Kind in HandledKind]: Handler<Kind> } = {
     cluster: { ...(await supervisor.status()), ...supervisor.remoteHosts?.problems() },
   }),
   digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.collectDigests() }),
-  kill: multiProcessHandler((process, { stayDown }, { market }) => {
-    const { name } = process;
+  kill: multiProcessHandler(async (process, { stayDown, name: given }, supervisor) => {
+    const { name, role } = process;
+    const { market } = supervisor;
+    // A group's processes must die together, so only a single one waits for the status.
+    const mayLead = market.protocol !== undefined && role === "order" && !stayDown;
+    const leads =
+      mayLead && (given === "leader" || (given === name && (await supervisor.status()).leader === name));
     if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
     process.kill(stayDown);
     if (stayDown) return done(`${name} was killed and stays down until \`start ${name}\``);
-    return done(`${name} was killed${process.role === "order" ? failoverAdvice(market) : ""}`);
+    return done(`${name} was killed${leads ? failoverAdvice(market) : ""}`);
   }),
   start: multiProcessHandler((process, _, { market }) => {
     const { name, pid } = process;

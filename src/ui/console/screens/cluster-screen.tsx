@@ -12,7 +12,7 @@ import { Diagram, processStateText, processStyleClass } from "./diagram.tsx";
 const severityText = {
   critical: "Clients notice",
   warning: "Needs attention",
-  notice: "Ends by itself",
+  notice: "For information",
 } as const;
 
 /** `isPast` is true if the screen replays an earlier cluster status. The screen then offers no fixes. */

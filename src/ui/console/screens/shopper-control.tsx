@@ -11,7 +11,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
   if (!rights.lab)
     return (
       <Section title="Shoppers">
-        <p>Let clients shop, and verify every answer:</p>
+        <p>{isPublished ? "Let clients order and look up:" : "Let clients shop, and verify every answer:"}</p>
         <ShellCommands lines={[command.replace("SUBCOMMAND", "shop --rate 20 --seconds 60")]} />
       </Section>
     );

@@ -55,7 +55,9 @@ function CachePicture({ cluster, findings }: PictureProps): JSX.Element {
   const [stock, catalogs] = [seenStock(cluster.processes), serverNames(cluster, "catalog")];
   const rows = (cache?.first ?? []).flatMap(({ topic, items }, place): readonly (readonly Cell[])[] => {
     if (items.length === 0)
-      return [[[place + 1], ["no such item"], ["–"], ...catalogs.map((): Cell => ["–"])]];
+      return [
+        [[place + 1], ["an unknown item (name not recorded)"], ["–"], ...catalogs.map((): Cell => ["–"])],
+      ];
     return items.map(({ name, quantity }) => [
       [place + 1],
       [topic === undefined ? name : `${name} (in the topic ${topic})`],
@@ -134,7 +136,7 @@ function answerText({ status, reason, item, order, cache }: ClientAnswer, hasNum
   const number = order && hasNumbers && `order ${order.number}`;
   const parts = [
     status,
-    reason,
+    reason?.replaceAll("-", " "),
     item && `${item.quantity} in stock`,
     number,
     order && orderText(order),
