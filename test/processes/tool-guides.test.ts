@@ -214,9 +214,8 @@ test("docs/course/published-protocol.md loses a confirmed order, shows a stale i
   const [before, placed, after] = await replies("--one-way");
   assert.match(`${before}\n${placed}`, /BoarCo.*\n.*transaction_number/);
   assert.equal(after, before);
-  const [first = "", second] = await replies("resume all");
-  assert.match(first, /transaction_number/);
-  assert.equal(second, first);
+  const both = (await replies("resume all")).join("\n");
+  assert.match(both, /"transaction_number":(\d+),.*\n.*"transaction_number":\1,/);
 });
 
 const publishedSystems = readGuide("published-systems");
