@@ -9,11 +9,11 @@ import {
   outboxLimits,
   queryLimits,
 } from "../../src/api/http/request/limits.ts";
+import { importLimits } from "../../src/api/imports/findings/limits.ts";
+import { parcelRowsMax } from "../../src/api/imports/interpret/parcels/parcel-file.ts";
+import { workbookLimits } from "../../src/api/imports/read/xlsx/workbook-limits.ts";
 import { buyerHoldSecondsMax } from "../../src/api/routes/holds/limits.ts";
-import { importLimits } from "../../src/api/routes/imports/limits.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
-import { parcelRowsMax } from "../../src/api/routes/packing/parcel-file.ts";
-import { workbookLimits } from "../../src/api/spreadsheets/xlsx/workbook-limits.ts";
 import { latestRules, rulesOf } from "../../src/app/schema.ts";
 import { marketFileBytesMax } from "../../src/cli/startup/market-choice.ts";
 import { itemsPerBuyerMax } from "../../src/features/access/buyer-holds.ts";

@@ -6,7 +6,7 @@ import {
   buildWorkbook,
   numericCell,
   sheetXml,
-} from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+} from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import type { Dice, Table } from "./table-spellings.ts";
 
 export type Job = "receive" | "count";

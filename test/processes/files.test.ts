@@ -10,7 +10,7 @@ import {
   buildWorkbook,
   numericCell,
   sheetXml,
-} from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+} from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import { writeShop } from "../../src/cli/new-shop/shop-files.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "./market.test-support.ts";

@@ -25,7 +25,7 @@ import {
   buildWorkbook,
   numericCell,
   sheetXml,
-} from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
+} from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { fullTest } from "../../src/lib/depth.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";

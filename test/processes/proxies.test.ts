@@ -12,7 +12,7 @@ import { type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { httpLimits } from "../../src/api/http/request/limits.ts";
-import { importLimits } from "../../src/api/routes/imports/limits.ts";
+import { importLimits } from "../../src/api/imports/findings/limits.ts";
 import { readEventStream, stockEvent } from "../../src/api/routes/live/page.test-support.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";

@@ -5,8 +5,8 @@
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import type { Choice } from "../../api/spreadsheets/cells/file-problem.ts";
-import { parseUserColumnMapping } from "../../api/spreadsheets/columns/user-column-mapping.ts";
+import type { Choice } from "../../api/imports/findings/file-problem.ts";
+import { parseUserColumnMapping } from "../../api/imports/interpret/columns/user-column-mapping.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
 import {
   CommandFailure,

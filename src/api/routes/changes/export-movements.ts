@@ -13,7 +13,7 @@ import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
 import { exportLimits } from "../../http/request/limits.ts";
-import { type CsvStyle, csvLineFormatter } from "../../spreadsheets/cells/csv-table.ts";
+import { type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
 
 const movementColumns = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],

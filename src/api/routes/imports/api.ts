@@ -15,9 +15,9 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
-import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import { fileProblemSchema, fileRefusedError, ItemImporter, importOptions } from "./import-items.ts";
-import { importLimits } from "./limits.ts";
 import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
 
 const importSummarySchema = namedSchema(

@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { TitleCorrectionDetector } from "./corrected-titles.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import { TitleCorrectionDetector } from "../../imports/match/corrected-titles.ts";
+import type { FindItems } from "../../imports/match/source-lookup.ts";
+import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
   allItems,
   askSimilarOptions,
@@ -11,9 +14,6 @@ import {
   importSuccessfully,
   importWarnings,
 } from "./import.test-support.ts";
-import { importLimits } from "./limits.ts";
-import type { FindItems } from "./source-lookup.ts";
-import { buildSpellingIndex } from "./spelling-index.ts";
 
 test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", async () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [

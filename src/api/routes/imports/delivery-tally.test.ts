@@ -6,7 +6,7 @@ import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { userFacingErrorMessage } from "../../../ui/model/error-message.ts";
-import { DeliveryTally } from "./delivery-tally.ts";
+import { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
 import {
   allItems,
   exportItemsText,

@@ -4,7 +4,7 @@ import { headerValue } from "../../http/request/header-value.ts";
 import { isLastReplySent, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { appendBytes, isCrossOrigin } from "../../http/request/json-body.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
-import { importLimits } from "./limits.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
 
 const fileTooLargeProblem = problem(
   "too-large",

@@ -8,7 +8,7 @@ import {
   startWorldForTest,
   statusAndReason,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { ImportPlan } from "./import-plan.ts";
+import { ImportPlan } from "../../imports/plan/import-plan.ts";
 
 const world = setUpSharedWorld();
 

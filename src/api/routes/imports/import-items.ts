@@ -40,30 +40,30 @@ import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { describe, field, Invalid, invalid } from "../../http/schemas/reader.ts";
 import { array, integer, namedSchema, reply, string } from "../../http/schemas/replies.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
-import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
-import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
-import { parseUserColumnMapping } from "../../spreadsheets/columns/user-column-mapping.ts";
-import { type ItemFile, type ItemFileOptions, openItemFile } from "../../spreadsheets/item-file.ts";
-import type { Answers } from "../../spreadsheets/stock-doubts.ts";
-import { openStockFile } from "../../spreadsheets/stock-file.ts";
-import { isStockJob } from "../../spreadsheets/table-header.ts";
-import type { TitleCorrections } from "./corrected-titles.ts";
-import { CountTally } from "./count-tally.ts";
-import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "./delivery-tally.ts";
-import { type ImportJob, importJobs, jobProblem, parseAnswers } from "./import-job.ts";
-import { ImportLocations, renamingAdvice } from "./import-locations.ts";
-import { ImportPlan } from "./import-plan.ts";
-import { ImportSlot } from "./import-slot.ts";
+import { shortenText } from "../../imports/cells/fitted-text.ts";
+import type { FileProblem } from "../../imports/findings/file-problem.ts";
+import { type ImportJob, importJobs, jobProblem, parseAnswers } from "../../imports/findings/import-job.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import { parseUserColumnMapping } from "../../imports/interpret/columns/user-column-mapping.ts";
+import { type ItemFile, type ItemFileOptions, openItemFile } from "../../imports/interpret/item-file.ts";
+import type { Answers } from "../../imports/interpret/stock-doubts.ts";
+import { openStockFile } from "../../imports/interpret/stock-file.ts";
+import { isStockJob } from "../../imports/interpret/table-header.ts";
+import type { TitleCorrections } from "../../imports/match/corrected-titles.ts";
+import { ImportLocations, renamingAdvice } from "../../imports/match/import-locations.ts";
+import type { FindItems, FindRelatives, FindSources } from "../../imports/match/source-lookup.ts";
+import { CountTally } from "../../imports/plan/count-tally.ts";
+import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "../../imports/plan/delivery-tally.ts";
+import { ImportPlan } from "../../imports/plan/import-plan.ts";
+import { setStockProblem } from "../../imports/plan/stock-warnings.ts";
 import {
   applyCommittedImport,
   importRefusalProblem,
   notImportedProblem,
   submitImport,
-} from "./import-submission.ts";
+} from "../../imports/submit/import-submission.ts";
+import { ImportSlot } from "./import-slot.ts";
 import { buildImportSummary } from "./import-summary.ts";
-import { importLimits } from "./limits.ts";
-import type { FindItems, FindRelatives, FindSources } from "./source-lookup.ts";
-import { setStockProblem } from "./stock-warnings.ts";
 
 const textList = field({ type: "array", items: { type: "string" } }, (values) => values as string[]);
 

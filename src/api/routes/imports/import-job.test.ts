@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
-import { buildWorkbook, sheetXml } from "../../spreadsheets/xlsx/workbook.test-support.ts";
+import type { FileProblem } from "../../imports/findings/file-problem.ts";
+import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
 import {
   allItems,
   exportItemsText,

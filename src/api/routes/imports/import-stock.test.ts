@@ -6,7 +6,7 @@ import {
   type World,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { userFacingErrorMessage } from "../../../ui/model/error-message.ts";
-import { readRecords } from "../../spreadsheets/cells/table-records.ts";
+import { readRecords } from "../../imports/read/table-records.ts";
 import {
   exportItemsText,
   importErrorMessage,

@@ -1,11 +1,11 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
-import { columnOptionName } from "../../spreadsheets/columns/user-column-mapping.ts";
-import type { ItemFile } from "../../spreadsheets/item-file.ts";
-import type { DeliveryTally } from "./delivery-tally.ts";
-import type { ImportPlan } from "./import-plan.ts";
-import { importLimits } from "./limits.ts";
-import { stockWarnings } from "./stock-warnings.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import { columnOptionName } from "../../imports/interpret/columns/user-column-mapping.ts";
+import type { ItemFile } from "../../imports/interpret/item-file.ts";
+import type { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
+import type { ImportPlan } from "../../imports/plan/import-plan.ts";
+import { stockWarnings } from "../../imports/plan/stock-warnings.ts";
 
 const dryRunInterruptedWarning = {
   warning:

@@ -9,7 +9,7 @@ import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
+import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import {
   allItems,
   askSimilarOptions,

@@ -6,18 +6,13 @@ import { optionalColumnTerms } from "../../../market/items/term-declarations.ts"
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
-import {
-  byteOrderMark,
-  type Cell,
-  type CsvStyle,
-  csvLineFormatter,
-} from "../../spreadsheets/cells/csv-table.ts";
-import { formatExportedCell } from "../../spreadsheets/columns/exported-item.ts";
-import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
-import { formatLinkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
-import { readOnlyStockHeadings } from "../../spreadsheets/columns/quantity-meaning.ts";
-import { formatLocationHeading } from "../../spreadsheets/columns/store-columns.ts";
-import { fixedSaleTermColumns, formatSaleTermCell } from "../../spreadsheets/columns/term-columns.ts";
+import { byteOrderMark, type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
+import { formatExportedCell } from "../../imports/interpret/columns/exported-item.ts";
+import { type ItemColumn, itemColumns } from "../../imports/interpret/columns/item-columns.ts";
+import { formatLinkCell, linkColumns } from "../../imports/interpret/columns/link-columns.ts";
+import { readOnlyStockHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
+import { formatLocationHeading } from "../../imports/interpret/columns/store-columns.ts";
+import { fixedSaleTermColumns, formatSaleTermCell } from "../../imports/interpret/columns/term-columns.ts";
 
 const columnHeadings = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);

@@ -5,7 +5,7 @@ import { commonErrorKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { shortenText } from "../../spreadsheets/cells/fitted-text.ts";
+import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { outOfRangeMessage } from "./range-refusals.ts";
 
 /**

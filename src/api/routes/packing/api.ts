@@ -34,9 +34,10 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
+import { parcelRowsMax } from "../../imports/interpret/parcels/parcel-file.ts";
+import { notImportedProblem } from "../../imports/submit/import-submission.ts";
 import { fileRefusedError } from "../imports/import-items.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
-import { notImportedProblem } from "../imports/import-submission.ts";
 import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
 import { readUnpaidMark } from "../orders/reading/read-unpaid.ts";
@@ -44,7 +45,6 @@ import { fulfillmentRoutes } from "../orders/shipping/fulfillments-api.ts";
 import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/shipping/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
-import { parcelRowsMax } from "./parcel-file.ts";
 
 const itemUnitsFields = { id: integer, name: string, quantity: integer };
 const { metadata, fulfillment, fulfillments, revision } = orderOptionalFields;

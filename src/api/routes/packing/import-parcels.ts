@@ -26,11 +26,13 @@ import { respondData, respondProblem } from "../../http/request/http-context.ts"
 import { describeValue, problem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
-import { fileRefusedProblem } from "../imports/import-items.ts";
-import { ImportLocations } from "../imports/import-locations.ts";
-import { submitWithRequestId } from "../imports/import-submission.ts";
-import { importLimits } from "../imports/limits.ts";
-import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import {
+  type ParcelFile,
+  type ParcelRow,
+  readParcelFile,
+} from "../../imports/interpret/parcels/parcel-file.ts";
+import { ImportLocations } from "../../imports/match/import-locations.ts";
 import {
   hasOtherParcel,
   isRecorded,
@@ -41,10 +43,12 @@ import {
   readPickList,
   takeFromList,
   wasReplaced,
-} from "./listed-parcel.ts";
-import { findMisnumberedRow } from "./misnumbered-row.ts";
-import { type ParcelFile, type ParcelRow, readParcelFile } from "./parcel-file.ts";
-import { partsOfRow } from "./parts-of-row.ts";
+} from "../../imports/match/parcels/listed-parcel.ts";
+import { findMisnumberedRow } from "../../imports/match/parcels/misnumbered-row.ts";
+import { partsOfRow } from "../../imports/match/parcels/parts-of-row.ts";
+import { submitWithRequestId } from "../../imports/submit/import-submission.ts";
+import { fileRefusedProblem } from "../imports/import-items.ts";
+import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
 
 const mayHaveRecorded = problem(
   "outcome-unknown",

@@ -8,7 +8,7 @@ import { malformed, type Problem, rulesVersionProblem } from "../../../http/requ
 import { oneOfWords, text } from "../../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
-import { csvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import { csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { orderConditions, orderConditionsProblem, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid } from "../reading/read-unpaid.ts";
 import { exportPayments } from "./export-payments.ts";

@@ -17,7 +17,7 @@ import {
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../../market/values/work.ts";
 import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
-import type { Cell, CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import type { Cell, CsvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";
 

@@ -8,7 +8,7 @@ import { exportedSku, type OrderLine } from "../../../../market/tables/order-lin
 import type { ItemRow, OrderState } from "../../../../market/tables/rows.ts";
 import { metadataForApi } from "../../../../market/values/metadata.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
-import { byteOrderMark, type CsvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import { byteOrderMark, type CsvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import type { OrderConditions } from "../reading/order-conditions.ts";
 import { readUnpaidMark } from "../reading/read-unpaid.ts";
 import { parcelAtLocation } from "../shipping/parcel-at-location.ts";

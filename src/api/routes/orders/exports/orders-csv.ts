@@ -10,7 +10,7 @@ import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import { currentReference } from "../../../../market/money/order-payment.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import { type CsvStyle, csvLineFormatter } from "../../../spreadsheets/cells/csv-table.ts";
+import { type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import type { UnpaidOrders } from "../reading/read-unpaid.ts";
 
 const orderCsvColumns = [

@@ -1,0 +1,143 @@
+/**
+ * Writes and parses the column `as exported` of an item export. The column records each item's state at export time, in
+ * a form that spreadsheets do not alter. When the file is imported again, it distinguishes a person's edits from
+ * changes in the market since the export. Format `v2` adds products, bundle components and locations to `v1`, and is
+ * written only for items that have any.
+ */
+
+import { hash128 } from "../../../../lib/hash128.ts";
+import { defaultLocation, netStockAdjustment, stockAt } from "../../../../market/items/item-stock.ts";
+import {
+  optionalColumnTerms,
+  type TermName,
+  termDeclarations,
+} from "../../../../market/items/term-declarations.ts";
+import type { ItemRow } from "../../../../market/tables/rows.ts";
+import { cleanName, foldName } from "../../../../market/values/names.ts";
+import { formatLinkCell, type LinkColumn, linkColumns } from "./link-columns.ts";
+import { fixedSaleTermColumns, formatSaleTermCell } from "./term-columns.ts";
+
+const textFields = ["name", "sku", "title", "topic"] as const;
+export type TextField = (typeof textFields)[number];
+
+type Field = TextField | TermName | LinkColumn;
+const fingerprintedFields: readonly Field[] = [...textFields, ...fixedSaleTermColumns, ...linkColumns];
+
+/** A term that is only set or unset has no value in its mark, so one such as `hidden=no` is somebody's edit. */
+const markPattern = (term: TermName): string =>
+  ["flag", "setting"].includes(termDeclarations[term].kind) ? term : `${term}(?:=\\w+)?`;
+
+/**
+ * Matches the start of an `as exported` cell: a `termMark` and a colon for each of the item's `optionalColumnTerms`. This
+ * prefix is the same in every version of the format.
+ */
+const marksPattern = new RegExp(`^(?:(?:${optionalColumnTerms.map(markPattern).join("|")}):)*`);
+
+const termMark = (term: string, cell: string | undefined): string | undefined =>
+  cell && (cell === "yes" ? term : `${term}=${fingerprint(cell)}`);
+
+export interface ExportedItem {
+  /** Whether the item was exported from this market. In another market, its id belongs to a different item. */
+  isFrom(market: string): boolean;
+  readonly id: number;
+  readonly priceMinor: number;
+  /**
+   * The item's stock at this location when it was exported. `supplied` is the net number of units that restocks, edits
+   * and transfers had added by then (`netStockAdjustment`). It shows whether somebody has adjusted the stock since the
+   * export.
+   */
+  stockAt(location: string): { readonly quantity: number; readonly supplied: number };
+  /** Whether the item had available units at export time, not counting those at `locations` and `default`. */
+  hadUnitsBesides(locations: readonly string[]): boolean;
+  /** Whether the field had this text at export time. */
+  had(field: Field, text: string | undefined): boolean;
+}
+
+const encoder = new TextEncoder();
+
+/** Normalises a text in the same way as an import does. */
+export function comparableText(text: string): string {
+  return cleanName(text).normalize("NFC");
+}
+
+/**
+ * Normalises an item or location name for lookups, so that all spellings that an import treats as the same name are
+ * equal.
+ */
+export const nameKey = (name: string): string => foldName(comparableText(name));
+
+function fingerprint(text: string | undefined): string {
+  return text === undefined ? "0" : hash128(encoder.encode(comparableText(text)))[0].toString(36);
+}
+
+/** Builds an item's `as exported` cell. `market` identifies the market. */
+export function formatExportedCell(item: ItemRow, market: string): string {
+  const marks = optionalColumnTerms.flatMap(
+    (term) => termMark(term, formatSaleTermCell(term, item.terms)) ?? [],
+  );
+  return [...marks, formatExportedFields(item, market)].join(":");
+}
+
+function formatExportedFields(item: ItemRow, market: string): string {
+  const { links, places } = item;
+  const { quantity } = stockAt(item);
+  const texts = [
+    ...textFields.map((field) => item[field]),
+    ...fixedSaleTermColumns.map((column) => formatSaleTermCell(column, item.terms)),
+  ];
+  const parts = [
+    fingerprint(market),
+    item.id,
+    item.priceMinor,
+    quantity,
+    netStockAdjustment(item),
+    ...texts.map(fingerprint),
+  ];
+  if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
+  const linked = linkColumns.map((column) => fingerprint(formatLinkCell(column, links)));
+  const stocks = (places ?? []).map(
+    (at) => `/${fingerprint(at.location)}:${at.quantity}:${netStockAdjustment(item, at.location)}`,
+  );
+  return ["v2", ...parts, ...linked].join(":") + stocks.join("");
+}
+
+const exportedCellPattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
+const locationStockPattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
+
+/**
+ * Parses an `as exported` cell. Returns `undefined` if the cell is not in that format, because somebody has edited it.
+ */
+export function parseExportedCell(cell: string): ExportedItem | undefined {
+  const [marks = ""] = marksPattern.exec(cell) ?? [];
+  const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
+    exportedCellPattern.exec(cell.slice(marks.length)) ?? [];
+  if (texts === undefined) return undefined;
+  if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
+    return undefined;
+  const fingerprints = texts.split(":");
+  if (fingerprints.length !== fingerprintedFields.length - (version === "1" ? linkColumns.length : 0))
+    return undefined;
+  const places = new Map<string, { readonly quantity: number; readonly supplied: number }>();
+  for (const place of others.split("/").slice(1)) {
+    const [, location, quantity, supplied] = locationStockPattern.exec(place) ?? [];
+    if (location === undefined) return undefined;
+    places.set(location, { quantity: Number(quantity), supplied: Number(supplied) });
+  }
+  return {
+    isFrom: (name) => fingerprint(name) === market,
+    id: Number(id),
+    priceMinor: Number(priceMinor),
+    stockAt: (location) =>
+      location === defaultLocation
+        ? { quantity: Number(quantity), supplied: Number(supplied) }
+        : (places.get(fingerprint(location)) ?? { quantity: 0, supplied: 0 }),
+    hadUnitsBesides(locations) {
+      const known = new Set(locations.map(fingerprint));
+      return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
+    },
+    had: (field, text) =>
+      optionalColumnTerms.includes(field as TermName)
+        ? termMark(field, text) === marks.split(":").find((mark) => mark.split("=")[0] === field)
+        : fingerprint(text) === (fingerprints[fingerprintedFields.indexOf(field)] ?? fingerprint(undefined)),
+  };
+}

@@ -1,0 +1,187 @@
+/** The columns of an item import file, each with the headings that shop platforms and spreadsheets use for it. */
+import { type TermName, termsWith } from "../../../../market/items/term-declarations.ts";
+
+export type ItemColumn =
+  | TermName
+  | "name"
+  | "sku"
+  | "title"
+  | "topic"
+  | "price"
+  | "priceMinor"
+  | "quantity"
+  | "location"
+  | "product"
+  | "options"
+  | "productTerms"
+  | "uses"
+  | "exported"
+  | "currency";
+
+/** The cell texts of one row, keyed by column. */
+export type ColumnCells = Partial<Record<ItemColumn, string>>;
+
+export const numberColumns = ["price", "priceMinor", "quantity", ...termsWith("kind", "count")] as const;
+
+/** The headings that a stocktake sheet uses for the number of units found on the shelf. */
+export const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
+
+/** The accepted headings of each column, normalised by `normalizeHeading`. The first is the canonical name, which exports write. */
+export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
+  name: [
+    "name",
+    ...["item", "item name", "product name", "article", "article name"],
+    ...["artikel", "artikelname", "artikelbezeichnung", "bezeichnung", "produkt", "produktname"],
+    ...[
+      "nom",
+      "nom du produit",
+      "produit",
+      "désignation",
+      "nombre",
+      "producto",
+      "artículo",
+      "nome",
+      "prodotto",
+    ],
+    ...["naam", "artikelnaam", "produto", "namn", "navn"],
+  ],
+  sku: [
+    "sku",
+    ...[
+      "code",
+      "item code",
+      "product code",
+      "item number",
+      "item no",
+      "article number",
+      "article no",
+      "part number",
+    ],
+    ...["part no", "product id", "barcode", "bar code", "ean", "ean code", "ean 13", "gtin", "upc", "isbn"],
+    ...[
+      "artikelnummer",
+      "artikelnr",
+      "artikel nr",
+      "art nr",
+      "artnr",
+      "strichcode",
+      "référence",
+      "reference",
+    ],
+    ...["code article", "code barres", "código", "codigo", "código de barras", "codice", "codice articolo"],
+  ],
+  title: [
+    "title",
+    ...["description", "item description", "product description", "long name", "full name"],
+    ...["titel", "beschreibung", "titre", "título", "descripción", "descrizione", "titolo", "omschrijving"],
+  ],
+  topic: [
+    "topic",
+    ...["category", "product category", "group", "product group", "department", "genre", "subject"],
+    ...["thema", "kategorie", "warengruppe", "catégorie", "categoría", "categoria", "categorie"],
+  ],
+  price: [
+    "price",
+    ...[
+      "unit price",
+      "item price",
+      "sale price",
+      "sales price",
+      "selling price",
+      "retail price",
+      "list price",
+      // PrestaShop's heading for the price. In its files, `Unit price` is the price per litre or kilogram.
+      "price tax excluded or price tax included",
+    ],
+    ...["preis", "einzelpreis", "stückpreis", "verkaufspreis", "vk", "vk preis", "prix", "prix unitaire"],
+    ...["prix de vente", "precio", "precio unitario", "prezzo", "prijs", "preço", "pris", "cena"],
+  ],
+  priceMinor: [
+    "price cents",
+    "price minor",
+    "price cent",
+    "price ct",
+    "price in cents",
+    "price pence",
+    "price in pence",
+    "preis cent",
+    "preis in cent",
+  ],
+  quantity: [
+    "quantity",
+    ...stocktakeHeadings,
+    ...[
+      "qty",
+      "stock",
+      "in stock",
+      "on hand",
+      "quantity on hand",
+      "stock level",
+      "stock quantity",
+      "units",
+      "inventory",
+    ],
+    ...[
+      "available",
+      "menge",
+      "anzahl",
+      "bestand",
+      "lagerbestand",
+      "auf lager",
+      "stück",
+      "quantité",
+      "en stock",
+    ],
+    ...[
+      "cantidad",
+      "existencias",
+      "quantità",
+      "giacenza",
+      "aantal",
+      "voorraad",
+      "quantidade",
+      "estoque",
+      "antal",
+    ],
+  ],
+  retired: ["retired", "discontinued", "ausgelaufen", "archived"],
+  hidden: ["hidden"],
+  requiresShipping: ["requires shipping"],
+  coversBundles: ["covers bundles"],
+  maxPerOrder: ["max per order", "maximum per order"],
+  maxPerCustomer: ["max per customer", "maximum per customer"],
+  availableFrom: ["available from"],
+  availableUntil: ["available until"],
+  unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
+  location: ["location"],
+  // In most files, a column headed "product" really holds the item names. `chooseColumns` decides which meaning
+  // applies.
+  product: ["product"],
+  options: ["options"],
+  productTerms: ["product terms"],
+  uses: ["uses"],
+  exported: ["as exported"],
+  currency: ["currency", "währung", "devise", "moneda", "valuta"],
+};
+
+const splitWords = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
+
+/**
+ * Words that may appear beside a column's name without changing its meaning, as in `Current stock`. A heading with any
+ * other word means something else, such as `Units on order`, `Cost price` or `Supplier code`.
+ */
+export const columnQualifiers: Readonly<Partial<Record<ItemColumn, readonly string[]>>> = {
+  sku: splitWords("stock number no nr nummer"),
+  price: [
+    ...["per unit", "per item", "per piece"],
+    ...splitWords(
+      "regular normal regulärer régulier reguliere current each in",
+      "ex excl excluding excluded inc incl including included exkl inkl vat tax gst mwst ht ttc",
+    ),
+  ],
+  quantity: [
+    ...["on hand", "in hand", "in stock", "in warehouse", "number in", "number of", "no of"],
+    ...splitWords("current total count counted level physical warehouse lager aktueller disponible"),
+  ],
+  currency: splitWords("price code iso"),
+};

@@ -1,0 +1,365 @@
+/** Parses the cells of one imported row into the values for an item's fields. */
+
+import type { ItemSource } from "../../../../features/imports/sources.ts";
+import { defaultLocation } from "../../../../market/items/item-stock.ts";
+import { type TermName, termKindOf, termNames } from "../../../../market/items/term-declarations.ts";
+import { cleanName, foldName } from "../../../../market/values/names.ts";
+import { cellText, corruptedTextPattern, formulaProblem } from "../../cells/cell-text.ts";
+import { shortenText, toSingleLine } from "../../cells/fitted-text.ts";
+import { restoreFormulas } from "../../cells/formula-text.ts";
+import { type DecimalMark, mayMeanCurrency, readNumber } from "../../cells/numbers.ts";
+import { type Pair, readPairs } from "../../cells/pair-list.ts";
+import { displayFormatOf, uncomputedFormula, withoutNumberMarker } from "../../cells/workbook-cells.ts";
+import type { FileProblem } from "../../findings/file-problem.ts";
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import { type ExportedItem, parseExportedCell } from "./exported-item.ts";
+import { type ColumnCells, type ItemColumn, itemColumns, numberColumns } from "./item-columns.ts";
+import { columnFlag } from "./user-column-mapping.ts";
+
+/**
+ * An imported item's name and product name. If an earlier row has the same name, the shop system's id is appended to
+ * make them unique, as in `Mug (mug-2)`. An existing item with such a name always matches the row, even in a later file
+ * that has no name clash.
+ */
+export interface ItemAndProductNames {
+  readonly name: string;
+  readonly product?: string;
+}
+
+/** A row's identity in the shop system that exported it. Unlike the row's name, this does not depend on other rows. */
+export interface RowSource {
+  readonly stored: ItemSource;
+  /**
+   * Other identities under which the market may have stored the same item, if it was imported from another file format
+   * or by version 0.4.
+   */
+  readonly former: readonly ItemSource[];
+  /**
+   * The digest of the item's own id in the shop, which stays the same when the title changes. Unless `isUnique` is set,
+   * other shops may use the same id.
+   */
+  readonly id?: { readonly variant: string; readonly isUnique: boolean };
+  /**
+   * The product's handle (its key in the shop). Absent if the item is identified by its own id, and not by handle and
+   * options.
+   */
+  readonly handle?: string;
+  /** The item's names in two forms: plain, and with its handle or id appended. */
+  readonly plain: ItemAndProductNames;
+  readonly coded: ItemAndProductNames;
+}
+
+/**
+ * A row's product variant, in a generic table (not a shop platform's export) that has option columns such as `Size`.
+ */
+export interface TableVariant extends Pick<RowSource, "stored" | "plain" | "coded"> {
+  /** The product's name, which all of its variants share. */
+  readonly name: string;
+  readonly options: readonly Pair[];
+  /**
+   * Set if this row has no options, but other rows with the same name do. `variants` is the number of those rows.
+   * `isProduct` means that this row seems to describe their product, and not an item.
+   */
+  readonly beside?: { readonly variants: number; readonly isProduct: boolean };
+}
+
+/** The fields, other than name and sku, that are used to find a row's item. */
+interface RowIdentity {
+  /** In a generic table, the row's original name, if the sku was appended to make it unique. */
+  readonly baseName?: string;
+  /**
+   * An alternative name under which the market may already have this item. An earlier import may have chosen it,
+   * because an item's name depends on whether other rows of the file share it.
+   */
+  readonly otherName?: string;
+  readonly coded?: ItemAndProductNames;
+  readonly source?: RowSource;
+  readonly variant?: TableVariant;
+  /**
+   * `isPool` marks a row that holds a stock shared by all variants of its product. `usesPool` marks one of those
+   * variants.
+   */
+  readonly isPool?: true;
+  readonly usesPool?: true;
+}
+
+export interface RowCells {
+  /** Set if the row cannot be read without doubt. */
+  readonly problem?: string;
+  readonly identity?: RowIdentity;
+  readonly cells: Readonly<ColumnCells>;
+  /** The sold but unshipped units that the exporting shop has already deducted from the quantity. */
+  readonly committed?: number;
+  /** The row's cells in the per-location quantity columns, each with its location. */
+  readonly stores: readonly { readonly location: string; readonly cell: string }[];
+}
+
+export interface ImportedLocationStock {
+  readonly location: string;
+  readonly quantity: number;
+}
+
+/** One parsed row. Empty cells are absent. Texts are unchanged, except for line breaks and surrounding white space. */
+export interface ItemFileRow extends RowIdentity {
+  readonly line: number;
+  /** The first value that could not be read. Such a row may be skipped, but never imported. */
+  readonly invalid?: FileProblem;
+  readonly name?: string;
+  readonly sku?: string;
+  /**
+   * The value of the row's `Product ID` column. Bazaar 0.3 wrongly stored it as the item's sku, even if the file had a
+   * sku column.
+   */
+  readonly formerSku?: string;
+  readonly title?: string;
+  readonly topic?: string;
+  readonly priceMinor?: number;
+  /** The stock at the location `default`. */
+  readonly quantity?: number;
+  /** Whether the row of `quantity` has that location in its column `location`. */
+  readonly namesDefault?: true;
+  /** The stocks at other locations. */
+  readonly stocks?: readonly ImportedLocationStock[];
+  /** The locations that do not carry the item. Unlike a quantity of 0, this adds no location to the market. */
+  readonly notStockedAt?: readonly string[];
+  /** The sold but unshipped units, by location, that the exporting shop has already deducted from the quantities. */
+  readonly committed?: readonly ImportedLocationStock[];
+  readonly product?: string;
+  readonly options?: readonly Pair[];
+  readonly productTerms?: readonly Pair[];
+  /** For a bundle, the names of its component items, with the units of each. */
+  readonly uses?: readonly Pair[];
+  /** The item's terms of sale, such as limits and sale dates, as text. Numbers are normalised to plain digits. */
+  readonly terms?: Readonly<Partial<Record<TermName, string>>>;
+  /** The item's state when the file was exported. */
+  readonly exported?: ExportedItem;
+  /** In a count, the row's bin: its cells under headings such as `Aisle` and `Shelf`, folded and joined by spaces. */
+  readonly bin?: string;
+  /** The location of the bin, which is known even if the row's count is blank. Absent for the default location. */
+  readonly binLocation?: string;
+  /** In a delivery or a count, the filled cells that may name an item: its codes, names and descriptions. */
+  readonly labels?: readonly { readonly heading: string; readonly text: string }[];
+}
+
+export interface RowFormat {
+  readonly currency: string;
+  readonly decimals: number;
+  readonly mark: DecimalMark;
+  /** The location for rows that do not name one. */
+  readonly location: string;
+  /** Whether quantities may be negative, which is how shops record oversold items. */
+  readonly hasNegativeStocks: boolean;
+  /** Whether a quantity such as `In stock` is an error. */
+  readonly requiresNumbers?: boolean;
+  readonly roundsPrices: boolean;
+}
+
+/**
+ * Maximum length of a name or sku cell, far above what an item can have. It bounds the size of bulk lookups. A longer
+ * title is truncated instead of refused.
+ */
+export const textCharactersMax = 1_000;
+
+/**
+ * Maximum length of a cell with `name=value` pairs, such as a variant's options. The limit is several times the length
+ * of the longest valid list.
+ */
+const pairCharactersMax = 20_000;
+
+const pairColumns = ["options", "productTerms", "uses"] as const;
+const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
+type RowTexts = Partial<Record<(typeof textColumns)[number], string>>;
+
+/** Returns the row's texts in a form that items accept, or an error message. */
+function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | string {
+  const texts: RowTexts = {};
+  for (const column of textColumns) {
+    const isDescriptive = column === "title" || column === "topic";
+    const cell = withoutNumberMarker(cells[column] ?? "").slice(
+      0,
+      isDescriptive ? textCharactersMax : undefined,
+    );
+    if (cell === "") continue;
+    const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
+    const wrong = formulaProblem(itemColumns[column][0], cell);
+    if (wrong !== undefined) return wrong;
+    const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
+    if (cell.length > most)
+      return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
+    if (toSingleLine(cell) !== cell)
+      note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
+    const text = cellText(cell).normalize("NFC");
+    const kept = isDescriptive ? shortenWithWarning(text, column, note) : text;
+    if (corruptedTextPattern.test(kept))
+      return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
+    texts[column] = kept;
+  }
+  return texts;
+}
+
+/** Shortens a text to fit an item's field, with a warning if it was too long. */
+export function shortenWithWarning(text: string, what: string, note: AddRowWarning): string {
+  const clean = cleanName(text);
+  const short = shortenText(clean);
+  if (short === clean) return text;
+  note(`The ${what} is too long, and is shortened.`);
+  return short;
+}
+
+/** The default name of a variant. `label` distinguishes it from the product's other variants. */
+export function variantName(product: string, label: string): string {
+  return label === "" ? product : `${product} - ${label}`;
+}
+
+export const optionsLabel = (options: readonly Pair[]): string =>
+  options.map(({ value }) => value).join(" / ");
+
+/**
+ * Parses a row, or returns an error message. Returns `undefined` if the row has no item data. An example is a row that
+ * only gives each column's unit of measure.
+ */
+export function readItemRow(
+  line: number,
+  row: RowCells,
+  format: RowFormat,
+  note: AddRowWarning,
+): ItemFileRow | string | undefined {
+  const { cells } = row;
+  const all = [...Object.values(cells), ...row.stores.map(({ cell }) => cell)];
+  if (all.some((cell) => cell.includes(uncomputedFormula))) return formulaProblem("cell", uncomputedFormula);
+  const read = readTexts(cells, note);
+  if (typeof read === "string") return read;
+  const { location = format.location, options, productTerms, uses, product, ...texts } = read;
+  const pairs = options === undefined ? [] : readPairs(options);
+  // A row with a product, but with neither a name nor options, is not a variant: the product column holds the item's
+  // name.
+  const isVariant = product !== undefined && (texts.name !== undefined || pairs.length > 0);
+  if (product !== undefined) texts.name ??= variantName(product, optionsLabel(pairs));
+  if (texts.name === undefined && texts.sku === undefined) return undefined;
+  let problem: string | undefined;
+  if (cells.currency && cells.currency.toUpperCase() !== format.currency)
+    problem = `The currency ${JSON.stringify(cells.currency.slice(0, 20))} is not ${format.currency}, the market's currency.`;
+  const numbers: Partial<Record<ItemColumn, number>> = {};
+  for (const column of numberColumns) {
+    const cell = cells[column];
+    if (!cell || column === "quantity") continue;
+    const value = column === "price" ? readPrice(cell, format, note) : readNumberCell(cell, format, 0);
+    if (typeof value === "string") problem ??= invalidNumberMessage(itemColumns[column][0], cell, value);
+    else numbers[column] = value;
+  }
+  const counted = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
+  if (typeof counted === "string") problem ??= counted;
+  const stocks = typeof counted === "string" ? {} : counted;
+  const { price, priceMinor = price } = numbers;
+  if (price !== undefined && price !== priceMinor)
+    problem ??= `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
+  const terms: Partial<Record<TermName, string>> = {};
+  for (const column of termNames) {
+    const cell = column in numbers ? String(numbers[column]) : cells[column];
+    if (cell) terms[column] = readSaleTermCell(column, cell, note);
+  }
+  const exported = parseExportedCell(cells.exported ?? "");
+  if (cells.exported && exported === undefined)
+    return `This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
+  return {
+    line,
+    ...texts,
+    ...row.identity,
+    ...(problem !== undefined && { invalid: { line, problem } }),
+    ...(priceMinor !== undefined && { priceMinor }),
+    ...stocks,
+    ...(stocks.quantity !== undefined && read.location !== undefined && { namesDefault: true }),
+    ...(row.committed !== undefined && { committed: [{ location, quantity: row.committed }] }),
+    ...(isVariant && { product }),
+    ...(pairs.length > 0 && { options: pairs }),
+    ...(productTerms !== undefined && { productTerms: readPairs(productTerms) }),
+    ...(uses !== undefined && { uses: readPairs(uses) }),
+    ...(Object.keys(terms).length > 0 && { terms }),
+    ...(exported !== undefined && { exported }),
+  };
+}
+
+function readSaleTermCell(column: TermName, cell: string, note: AddRowWarning): string {
+  const text = cellText(cell);
+  if (displayFormatOf(cell) !== "date" || termKindOf(column) !== "time") return text;
+  note(
+    "A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.",
+  );
+  if (text.includes(" ")) return `${text}Z`;
+  // For a date without a time, `availableUntil` includes the whole of that day.
+  return `${text} ${column === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
+}
+
+const invalidNumberMessage = (what: string, cell: string, why: string): string =>
+  `The ${what} ${JSON.stringify(withoutNumberMarker(cell).slice(0, 60))} ${why}.`;
+
+function readNumberCell(
+  cell: string,
+  { mark }: RowFormat,
+  decimals: number,
+  currency?: string,
+): number | string {
+  const text = withoutNumberMarker(cell);
+  return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
+}
+
+/** The maximum number of decimal places that shop platforms store for a price. */
+const shopPriceDecimalsMax = 6;
+
+function readPrice(cell: string, format: RowFormat, note: AddRowWarning): number | string {
+  const sign = displayFormatOf(cell);
+  if (sign !== "" && sign !== "date" && !mayMeanCurrency(sign, format.currency))
+    return `is formatted as ${sign}, but the market's currency is ${format.currency}. Convert it, or change the cell's format`;
+  const price = readNumberCell(cell, format, format.decimals, format.currency);
+  if (typeof price === "number" || !format.roundsPrices) return price;
+  const exact = readNumberCell(cell, format, shopPriceDecimalsMax, format.currency);
+  if (typeof exact === "string") return price;
+  note(`The price is rounded to ${format.decimals} decimals.`);
+  return Math.round(exact / 10 ** (shopPriceDecimalsMax - format.decimals));
+}
+
+export const untrackedStockWarning =
+  "The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.";
+
+const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
+export const notStockedPattern = /^not stocked$/i;
+const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
+
+function readStocks(
+  cells: RowCells["stores"],
+  format: RowFormat,
+  note: AddRowWarning,
+): Pick<ItemFileRow, "quantity" | "stocks" | "notStockedAt"> | string {
+  const stocks = new Map<string, ImportedLocationStock>();
+  const notStockedAt = cells.filter(({ cell }) => notStockedPattern.test(cell)).map((at) => at.location);
+  for (const { location, cell } of cells) {
+    if (cell === "" || notStockedPattern.test(cell)) continue;
+    if (!format.requiresNumbers && untrackedPattern.test(cell)) {
+      note(untrackedStockWarning);
+      continue;
+    }
+    let quantity = soldOutPattern.test(cell)
+      ? 0
+      : readNumberCell(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
+    if (quantity === "is negative" && format.hasNegativeStocks) {
+      note("A negative quantity is read as 0.");
+      quantity = 0;
+    }
+    if (typeof quantity === "string")
+      return invalidNumberMessage(
+        "quantity",
+        cell,
+        location === defaultLocation ? quantity : `at ${JSON.stringify(location)} ${quantity}`,
+      );
+    const key = foldName(cleanName(location));
+    if (stocks.has(key)) return `The row has two quantities for ${JSON.stringify(location)}. Delete one.`;
+    stocks.set(key, { location: cleanName(location), quantity });
+  }
+  const quantity = stocks.get(defaultLocation)?.quantity;
+  stocks.delete(defaultLocation);
+  return {
+    ...(quantity !== undefined && { quantity }),
+    ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
+    ...(notStockedAt.length > 0 && { notStockedAt }),
+  };
+}

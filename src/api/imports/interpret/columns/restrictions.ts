@@ -1,0 +1,130 @@
+/**
+ * Recognises the columns with which other systems restrict selling, such as `active` or `Status`. Each is either
+ * imported or reported in a warning. They can only add a restriction, so importing an old file cannot put a retired
+ * item back on sale.
+ */
+
+import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import { headingKey } from "./heading-meaning.ts";
+import type { ColumnCells } from "./item-columns.ts";
+import { columnFlag, type UserColumnMapping } from "./user-column-mapping.ts";
+
+interface RestrictionRule {
+  /** Matches the heading in lower case, without spaces. */
+  readonly heading: RegExp;
+  /** Matches the cell values that mean "no restriction". */
+  readonly free: RegExp;
+  /** The cell values that the import understands, and what they set. Any other value causes a warning. */
+  readonly read?: {
+    readonly cell: RegExp;
+    readonly column: "retired" | "maxPerOrder";
+    readonly value: string;
+  };
+}
+
+const headingPattern = (names: string): RegExp =>
+  new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
+const extendPattern = (pattern: RegExp, words: string): RegExp =>
+  new RegExp(`${pattern.source}|^(?:${words})$`, "i");
+const retireOnMatch = (cell: RegExp): NonNullable<RestrictionRule["read"]> => ({
+  cell,
+  column: "retired",
+  value: "yes",
+});
+const onSalePattern = extendPattern(
+  yesPattern,
+  "active|enabled|publish(?:ed)?|public|visible|live|available|in[ _]?stock|both|catalog, search",
+);
+const offSaleWords =
+  "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
+
+/** The first rule that matches a heading applies. */
+const restrictionRules: readonly RestrictionRule[] = [
+  {
+    heading: headingPattern(
+      "active|enabled|visible|published(?:ononlinestore)?|(?:available)?forsale|sellable|allowpurchases|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato",
+    ),
+    free: onSalePattern,
+    read: retireOnMatch(extendPattern(noPattern, offSaleWords)),
+  },
+  {
+    heading: headingPattern(`${offSaleWords}|notforsale|inaktiv|gesperrt`),
+    free: noPattern,
+    read: retireOnMatch(yesPattern),
+  },
+  {
+    heading: headingPattern("(?:post)?status|statut"),
+    free: onSalePattern,
+    read: retireOnMatch(new RegExp(`^(?:${offSaleWords})$`, "i")),
+  },
+  {
+    heading: headingPattern(
+      "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente",
+    ),
+    free: noPattern,
+    read: { cell: yesPattern, column: "maxPerOrder", value: "1" },
+  },
+  {
+    heading:
+      /visibili[td]|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/,
+    free: extendPattern(onSalePattern, "[1-9][\\d.,]*"),
+  },
+  {
+    heading: /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/,
+    free: extendPattern(noPattern, "1(?:[.,]0+)?"),
+  },
+  {
+    heading:
+      /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/,
+    free: noPattern,
+  },
+];
+
+export interface RestrictionColumn extends Pick<RestrictionRule, "free" | "read"> {
+  readonly place: number;
+  readonly heading: string;
+}
+
+/** Finds the columns that restrict selling. `used` has the indexes of columns that are already read for another purpose. */
+export function findRestrictions(
+  headings: readonly string[],
+  used: readonly number[],
+  named: UserColumnMapping,
+): readonly RestrictionColumn[] {
+  return headings.flatMap((heading, place) => {
+    const key = headingKey(heading);
+    const rule = used.includes(place) ? undefined : restrictionRules.find((one) => one.heading.test(key));
+    if (rule === undefined) return [];
+    const { free, read } = rule;
+    return [
+      { place, heading: heading.slice(0, 100), free, ...(read && !named.has(read.column) && { read }) },
+    ];
+  });
+}
+
+/**
+ * Reads a record's restriction columns, and returns the values that they set (`retired`, `maxPerOrder`), which override
+ * the record's own cells.
+ */
+export function applyRestrictions(
+  record: readonly string[],
+  restrictions: readonly RestrictionColumn[],
+  note: AddRowWarning,
+): ColumnCells {
+  const cells: ColumnCells = {};
+  for (const { place, heading, free, read } of restrictions) {
+    const cell = record[place] ?? "";
+    if (cell === "" || free.test(cell)) continue;
+    if (read?.cell.test(cell)) {
+      cells[read.column] = read.value;
+      note(
+        `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, use ${columnFlag(read.column, "")}.`,
+      );
+    } else
+      note(
+        `${JSON.stringify(heading)} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
+      );
+  }
+  return cells;
+}

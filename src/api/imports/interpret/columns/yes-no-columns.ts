@@ -1,0 +1,75 @@
+/**
+ * Detects yes/no columns by their cell values, so that the import can warn if it ignores one. Its heading, in whatever
+ * language, may mean "not for sale".
+ */
+import { cellText } from "../../cells/cell-text.ts";
+import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import { readOnlyStockHeadings } from "./quantity-meaning.ts";
+
+/**
+ * These values identify a yes/no column, but are never interpreted: some mean yes in one language and no in another.
+ * Likewise, -1 is a draft in WooCommerce, and true in Access.
+ */
+const foreignYesNoPattern =
+  /^(?:-1(?:[.,]0+)?|f|on|off|nee|waar|onwaar|nej|nei|sant|falskt|kyllä|ei|sì|sim|não|nao|verdadeiro|tak|nie|prawda|fałsz|ano|áno|ne|igen|nem|da|nu|evet|hayır|ya|tidak|có|không|да|нет|не|так|ні|истина|ложь|ναι|όχι|כן|לא|نعم|لا|是|否|はい|いいえ|예|아니요|[✓✔✗✘×○])$/iu;
+
+/**
+ * O, S and T abbreviate "yes" in some languages, but they may also be sizes. So these letters are not enough to
+ * identify a yes/no column.
+ */
+const ambiguousYesLetters = /^[ost]$/i;
+
+/** Matches the headings of shop platforms' yes/no columns that have no bearing on whether an item is for sale. */
+const harmlessShopHeadings =
+  /featured|review|at?tribut|tax|gift|image|position|sort|weight|grams|backorder|config|decimal|increments|google|ship|on sale|condition|alert|modifier|markdown/i;
+
+export class YesNoColumnDetector {
+  readonly #headings: readonly string[];
+  readonly #isShopFile: boolean;
+  /** The indexes of the columns that have contained only yes and no so far, each with up to two of its values. */
+  readonly #candidates = new Map<number, Set<string>>();
+
+  /**
+   * `restrictions` are the columns that are known to restrict an item's sale. They are skipped here, because they have
+   * their own warnings.
+   */
+  constructor(
+    headings: readonly string[],
+    restrictions: readonly { readonly place: number }[],
+    isShopFile: boolean,
+  ) {
+    this.#headings = headings;
+    this.#isShopFile = isShopFile;
+    for (const [place, heading] of headings.entries()) {
+      const isKnown = isShopFile
+        ? harmlessShopHeadings.test(heading)
+        : readOnlyStockHeadings.some((one) => one === heading);
+      if (!isKnown) this.#candidates.set(place, new Set());
+    }
+    for (const { place } of restrictions) this.#candidates.delete(place);
+  }
+
+  survey(record: readonly string[]): void {
+    for (const [place, stored] of record.entries()) {
+      const values = this.#candidates.get(place);
+      if (values === undefined) continue;
+      const cell = cellText(stored).replace(/^'/, "");
+      if (cell === "" || ambiguousYesLetters.test(cell)) continue;
+      if (!(yesPattern.test(cell) || noPattern.test(cell) || foreignYesNoPattern.test(cell)))
+        this.#candidates.delete(place);
+      else if (values.size < 2) values.add(cell);
+    }
+  }
+
+  #isYesNoColumn(place: number): boolean {
+    const [first, second] = this.#candidates.get(place) ?? [];
+    // Shop platforms fill unused numeric columns with 0 or 1, so a column with only one such value is not a yes/no
+    // column.
+    return first !== undefined && !(this.#isShopFile && second === undefined && /^\d/.test(first));
+  }
+
+  /** Returns the headings of the yes/no columns that are ignored. */
+  unread(isIgnored: (place: number) => boolean): readonly string[] {
+    return this.#headings.filter((_, place) => this.#isYesNoColumn(place) && isIgnored(place));
+  }
+}

@@ -1,0 +1,133 @@
+/** Converts each record of an imported table to an item row, a skipped row or an error. */
+
+import { exceedsNameLength } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { formulaProblem } from "../cells/cell-text.ts";
+import { totalNamePattern } from "../cells/total-words.ts";
+import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import type { FileProblem } from "../findings/file-problem.ts";
+import type { WarningCollector } from "../findings/warning-collector.ts";
+import { type PausableIterable, recordProblem, visitRecords, yieldPoint } from "../read/data-records.ts";
+import type { TableRecord } from "../read/table-records.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./columns/item-row.ts";
+import { contradicts } from "./columns/rival-columns.ts";
+import { LocationRowMerger } from "./location-rows.ts";
+import type { ShopRowConverter } from "./shop-rows.ts";
+import type { RowLabeler, RowSkipper } from "./stock-rows.ts";
+import type { TableHeader } from "./table-header.ts";
+
+/** A row that does not describe an item. One of the import's warnings says why it was skipped. */
+export interface SkippedRow {
+  readonly line: number;
+  readonly isSkipped: true;
+}
+
+export type FileRow = ItemFileRow | SkippedRow | FileProblem;
+
+export function cellsByColumn(record: readonly string[], { columns, stores }: TableHeader): RowCells {
+  const cells: ColumnCells = {};
+  for (const [column, place] of columns) cells[column] = record[place] ?? "";
+  return { cells, stores: stores.map(({ name, place }) => ({ location: name, cell: record[place] ?? "" })) };
+}
+
+interface ReadContext {
+  readonly header: TableHeader;
+  readonly format: RowFormat;
+  readonly reader: Pick<ShopRowConverter, "read" | "columnIndexesRead">;
+  readonly notes: WarningCollector;
+  readonly skipUnknown: boolean;
+  /** Says why a row is skipped or refused without being read, if it is. */
+  readonly skip: RowSkipper | undefined;
+  readonly label: RowLabeler | undefined;
+}
+
+export function* readRows(
+  records: PausableIterable<TableRecord>,
+  reading: ReadContext,
+): PausableIterable<FileRow> {
+  const sums = { priceMinor: 0, quantity: 0 };
+  for (const record of records) {
+    if (record === yieldPoint) {
+      yield record;
+      continue;
+    }
+    const { line } = record;
+    const row = readRecord(record, reading);
+    if (row === undefined) continue;
+    if (typeof row === "string" || "isSkipped" in row) {
+      yield typeof row === "string" ? { line, problem: row } : row;
+      continue;
+    }
+    const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
+    const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
+    if (totalNamePattern.test(name + sku) && isSum) {
+      yield {
+        line,
+        problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,
+      };
+      continue;
+    }
+    sums.priceMinor += priceMinor ?? 0;
+    sums.quantity += quantity ?? 0;
+    yield reading.label ? { ...row, ...reading.label(record.cells) } : row;
+  }
+}
+
+/** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
+function readRecord(
+  record: TableRecord,
+  { header, format, reader, notes, skipUnknown, skip }: ReadContext,
+): ItemFileRow | SkippedRow | string | undefined {
+  const { line, cells } = record;
+  const malformed = recordProblem(record, header);
+  if (malformed !== undefined) return malformed;
+  const copy = header.copies.find(({ places }) => contradicts(cells, ...places));
+  if (copy !== undefined) return copy.problem;
+  const note = (sentence: string): void => notes.add(line, sentence);
+  const given = cellsByColumn(cells, header);
+  const verdict = skip?.(cells);
+  if (verdict && "problem" in verdict) return verdict.problem;
+  const own = verdict?.skipped ?? reader.read(cells, given, note);
+  if (typeof own === "string") {
+    note(`The row is skipped, because ${own}.`);
+    return { line, isSkipped: true };
+  }
+  let row = own.problem ?? readItemRow(line, own, format, note);
+  if (typeof row === "object")
+    for (const place of [...header.columns.values(), ...reader.columnIndexesRead]) {
+      const wrong = formulaProblem(header.headings[place] ?? "", cells[place] ?? "");
+      if (wrong !== undefined) row = { invalid: { line, problem: wrong }, ...row };
+    }
+  if (typeof row === "object" && row.invalid && !skipUnknown) return row.invalid.problem;
+  const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
+  if (typeof row === "object" && formerSku !== "" && !exceedsNameLength(formerSku))
+    return { ...row, formerSku };
+  if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
+  if (skip)
+    return "The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.";
+  return "The row has neither a name nor a sku. Add one, or delete the row.";
+}
+
+/** Merges each item's per-location rows into one row. This keeps all rows in memory. */
+export async function mergeLocationRows(
+  rows: PausableIterable<FileRow>,
+  pause: () => Promise<void>,
+): Promise<readonly FileRow[]> {
+  const items = new LocationRowMerger();
+  const others: FileRow[] = [];
+  const { itemsMax } = requestLimits;
+  const isFull = (): boolean => items.rows.length + others.length > itemsMax;
+  await visitRecords(rows, pause, (row) => {
+    if (isFull()) return;
+    const other = "problem" in row || "isSkipped" in row ? row : items.add(row);
+    if (other !== undefined) others.push(other);
+  });
+  if (isFull())
+    return [
+      {
+        problem: `The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
+      },
+    ];
+  return [...others, ...items.rows];
+}

@@ -1,0 +1,125 @@
+/**
+ * Adjusts the rows of a generic table (one that is not a known shop platform's export) so that a market accepts them.
+ * Each adjustment produces a warning. A name is changed only if the market would refuse it, and the new name is the
+ * same however the rows are ordered.
+ */
+
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import {
+  htmlToPlainText,
+  removeInvisibleCharacters,
+  shortenText,
+  toSingleLine,
+} from "../cells/fitted-text.ts";
+import { stripIdDecimals } from "../cells/spoiled-codes.ts";
+import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import type { AddRowWarning } from "../findings/warning-collector.ts";
+import { nameKey } from "./columns/exported-item.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import { optionsLabel, type RowCells, shortenWithWarning, textCharactersMax } from "./columns/item-row.ts";
+import { applyRestrictions } from "./columns/restrictions.ts";
+import { appendCodeToName, scannedCharactersMax } from "./item-names.ts";
+import { readRowOptions } from "./shops/row-layout.ts";
+import type { CellByHeading } from "./shops/shop-format.ts";
+import type { ShopHeader } from "./shops/shop-header.ts";
+import type { TableHeader } from "./table-header.ts";
+import { detectTableLayout, type TableLayout } from "./table-layout.ts";
+import { buildTableVariant } from "./table-variant.ts";
+
+const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
+
+const unparsableOptionsWarning =
+  'The options are not read, because they are not like "XL" or "size=42; color=red".';
+
+const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
+
+export class GenericRowConverter {
+  readonly #header: TableHeader;
+  readonly layout: TableLayout;
+  readonly columnIndexesRead: Set<number>;
+  /** Whether the file is Bazaar's own export, whose rows need no adjustment. */
+  readonly #isExport: boolean;
+  readonly #keepsNames: boolean;
+  readonly #rowsByName = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
+  readonly #parentKeys = new Set<string>();
+  readonly #keysWithoutPrice = new Set<string>();
+  #hasVariants = false;
+
+  /** `keepsNames`: whether the rows only find items, and never name them. */
+  constructor(header: TableHeader, keepsNames = false) {
+    this.#keepsNames = keepsNames;
+    this.#header = header;
+    this.layout = detectTableLayout(header);
+    this.columnIndexesRead = new Set(this.layout.places);
+    this.#isExport = header.columns.has("exported");
+  }
+
+  /**
+   * The first of two passes over the file: notes one row's item name, and its parent product if it is a variant. Call
+   * it for every row before the first call of `read`.
+   */
+  survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
+    if (name === undefined || this.#isExport || this.#rowsByName.size > requestLimits.itemsMax) return;
+    const row = this.#cellLookup(record);
+    const label = optionsLabel(readRowOptions(row, this.layout));
+    const parent = row(...this.layout.parent);
+    if (parent !== "") this.#parentKeys.add(stripIdDecimals(parent));
+    if (name === "") {
+      this.#hasVariants ||= parent !== "" || (label !== "" && this.#rowsByName.size > 0);
+      return;
+    }
+    if (price === "")
+      for (const key of [name, sku, row("ID")]) this.#keysWithoutPrice.add(stripIdDecimals(key));
+    const key = rowNameKey(name);
+    const first = this.#rowsByName.get(key) ?? { sku, label, hasSeveralSkus: false };
+    this.#rowsByName.set(key, first);
+    first.sku ||= sku;
+    first.hasSeveralSkus ||= sku !== "" && sku !== first.sku;
+    this.#hasVariants ||= label !== first.label;
+  }
+
+  /**
+   * Detects a table in which some rows make sense only as variants of other rows. Such a table must be read like a shop
+   * platform's export, and this returns the format to use. Otherwise it returns `undefined`.
+   */
+  toShopFormat(): ShopHeader | undefined {
+    const hasVariants =
+      this.#hasVariants || [...this.#parentKeys].some((key) => this.#keysWithoutPrice.has(key));
+    return hasVariants && !this.#header.columns.has("product") ? this.layout.shop : undefined;
+  }
+
+  read(record: readonly string[], given: RowCells, note: AddRowWarning): RowCells {
+    const cells = { ...given.cells, ...applyRestrictions(record, this.#header.restrictions, note) };
+    if (this.#isExport) return { ...given, cells };
+    const { name, sku, title = "" } = cells;
+    let identity: RowCells["identity"] = {};
+    // Leave a name unchanged if it is longer than `textCharactersMax`. Such a length suggests a missing quotation mark
+    // in the file, so the row is refused later instead of being shortened.
+    if (name && name.length <= textCharactersMax) {
+      if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
+        if (!this.#keepsNames) note("Rows with different skus have this name, so the sku is added to it.");
+        identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
+        cells.name = appendCodeToName(toSingleLine(withoutNumberMarker(name)), sku, note);
+      } else cells.name = shortenWithWarning(name, "name", note);
+      const row = this.#cellLookup(record);
+      const options = readRowOptions(row, this.layout);
+      if (options.length === 0 && row(...this.layout.optionCell) !== "") note(unparsableOptionsWarning);
+      else if (this.layout.places.length > 0) {
+        identity = {
+          ...identity,
+          variant: buildTableVariant(name, options, row(...this.layout.handle)),
+        };
+      }
+    }
+    if (htmlTagPattern.test(title)) {
+      note("The description is HTML, of which only the text is read.");
+      cells.title = removeInvisibleCharacters(htmlToPlainText(title.slice(0, scannedCharactersMax)));
+    }
+    return { ...given, cells, identity };
+  }
+
+  #cellLookup(record: readonly string[]): CellByHeading {
+    return (...headings) =>
+      record[headings.map(this.layout.shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
+  }
+}

@@ -1,0 +1,118 @@
+/**
+ * Checks the column headings of an imported table. It is an error if the file cannot be imported with these headings,
+ * or if a heading suggests that its column uses another unit or currency.
+ */
+import { isCurrency } from "../../../market/definition/currency.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { mayMeanCurrency } from "../cells/numbers.ts";
+import type { FileProblem } from "../findings/file-problem.ts";
+import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
+import {
+  isBareArrivalHeading,
+  isDeliveredHeading,
+  isPlainAmountHeading,
+} from "./columns/delivery-columns.ts";
+import { headingRemarks } from "./columns/heading-meaning.ts";
+import { itemColumns, numberColumns } from "./columns/item-columns.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
+import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
+import type { TableHeader } from "./table-header.ts";
+
+/** Currency codes that count only in capitals, because they are also words, as in "price per cup". */
+const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
+
+export function headerProblem(
+  { line, columns, headings, stores, shop }: TableHeader,
+  currency: string,
+  namedColumns: UserColumnMapping | undefined,
+): FileProblem | undefined {
+  if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
+    return {
+      line,
+      problem: `No column has the items' names or skus. Name it "name" or "sku", or choose one of ${listHeadings(headings)} with ${columnFlag("name")} or ${columnFlag("sku")}.`,
+    };
+  if (columns.has("exported") && isStocktakeHeading(headings[columns.get("quantity") ?? -1]))
+    return {
+      line,
+      problem:
+        'The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with --set-stock.',
+    };
+  if (stores.length > requestLimits.locationsMax)
+    return {
+      line,
+      problem: `The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`,
+    };
+  for (const column of numberColumns) {
+    const heading = headings[columns.get(column) ?? -1] ?? "";
+    const about = `The column ${JSON.stringify(heading)}`;
+    const signs = heading.normalize("NFKC").match(/\p{Sc}|\b[A-Z]{3}\b/gu) ?? [];
+    const isPrice = column === "price" || column === "priceMinor";
+    const words = isPrice ? heading.toUpperCase().split(/\P{L}/u) : [];
+    const codes = words.filter((word) => !ordinaryWordPattern.test(word));
+    const sign = [...signs, ...codes].find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
+    const another = `Choose another with ${columnFlag(column)}, or none with ${columnFlag(column, "")}.`;
+    if (sign !== undefined && !isPrice)
+      return { line, problem: `${about} has amounts of money, not numbers of units. ${another}` };
+    if (sign !== undefined && !mayMeanCurrency(sign, currency))
+      return { line, problem: `${about} is not in ${currency}, the market's currency. ${another}` };
+    const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
+    if (isKnown || namedColumns?.has(column)) continue;
+    const unclear = headingRemarks(heading, column).find(
+      (remark) => !isHarmlessRemark(remark, isPrice ? currency : undefined),
+    );
+    if (unclear === undefined) continue;
+    const cents =
+      column === "price"
+        ? ` If they are in cents, name it "price cents", or use ${columnFlag("priceMinor", heading)}.`
+        : "";
+    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${columnFlag(column, heading)}.${cents}`;
+    return { line, problem };
+  }
+  return undefined;
+}
+
+/** Refuses a delivery whose quantities are missing or ambiguous, or seem to be the stock, which adding would double. */
+export function deliveryHeaderProblem(
+  { line, columns, headings, stores, shop }: TableHeader,
+  namedColumns: UserColumnMapping,
+): FileProblem | undefined {
+  const read = [headings[columns.get("quantity") ?? -1] ?? [], stores.map(({ heading }) => heading)].flat();
+  const advice = `Name the column of the delivered units "qty received". You can also choose it with ${columnFlag("quantity")}.`;
+  if (read.length === 0)
+    return { line, problem: `None of ${listHeadings(headings)} was recognized as the quantity. ${advice}` };
+  if (namedColumns.has("quantity")) return undefined;
+  const isExport = shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
+  const [bare, rivals] = [read.find(isBareArrivalHeading), headings.filter(isPlainAmountHeading)];
+  if (bare !== undefined && rivals.length > 0 && !isExport)
+    return {
+      line,
+      problem: `The column ${JSON.stringify(bare)} beside ${listHeadings(rivals)} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${columnFlag("quantity", bare)}.`,
+    };
+  if (read.some(isDeliveredHeading)) return undefined;
+  const stocks = read.filter((heading) => isExport || !isPlainAmountHeading(heading));
+  const problem = `The file seems to have the whole stock under ${listHeadings(stocks)}, and a delivery would add it again. ${advice}`;
+  return stocks.length > 0 ? { line, problem } : undefined;
+}
+
+/** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */
+const harmlessRemarkWords = new Set(
+  [
+    "net gross netto brutto excl excluding ex exkl exklusive inc incl including inkl inklusive with without mit ohne",
+    "vat tax taxes gst mwst ust steuer ht ttc tva iva btw moms hors taxe avec sans",
+    "in per pro par por each unit units piece pieces pc pcs item items st stk stück pièce pièces unidad unidades",
+    "stock on hand lager auf available verfügbar optional required pflichtfeld",
+  ].flatMap((words) => words.split(" ")),
+);
+
+/**
+ * Whether a bracketed remark in a price or quantity heading certainly does not change the meaning of the column's
+ * numbers.
+ */
+function isHarmlessRemark(remark: string, currency: string | undefined): boolean {
+  const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
+  return words.every(
+    (word) =>
+      harmlessRemarkWords.has(word.toLowerCase()) ||
+      (currency !== undefined && (mayMeanCurrency(word, currency) || word.toUpperCase() === currency)),
+  );
+}

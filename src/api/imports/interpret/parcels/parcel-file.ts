@@ -1,0 +1,224 @@
+/** Reads a table of order numbers and tracking texts, as a label program or a spreadsheet saves it. */
+import { setImmediate } from "node:timers/promises";
+import { type OrderNumber, orderNumber } from "../../../../lib/units.ts";
+import { describeValue } from "../../../http/request/problem.ts";
+import { text } from "../../../http/schemas/fields.ts";
+import { object, optional, readValue } from "../../../http/schemas/reader.ts";
+import { lineUnitsFields } from "../../../routes/orders/fields/return-fields.ts";
+import { cellText, formulaProblem } from "../../cells/cell-text.ts";
+import { readInteger } from "../../cells/numbers.ts";
+import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
+import { displayFormatOf } from "../../cells/workbook-cells.ts";
+import { noPattern } from "../../cells/yes-no.ts";
+import type { FileProblem } from "../../findings/file-problem.ts";
+import { type FileWarning, WarningCollector } from "../../findings/warning-collector.ts";
+import { dataRecords, recordProblem, yieldPoint } from "../../read/data-records.ts";
+import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
+import { findHeadingRow, type HeadingRow } from "../../read/heading-row.ts";
+import type { TableRecord } from "../../read/table-records.ts";
+import { listHeadings } from "../columns/column-choice.ts";
+import { headingKey } from "../columns/heading-meaning.ts";
+import { YesNoColumnDetector } from "../columns/yes-no-columns.ts";
+import {
+  candidateColumns,
+  chooseParcelColumns,
+  findStatusColumns,
+  type ParcelColumn,
+  readOrderNumber,
+  type StatusColumn,
+  voidWords,
+} from "./parcel-columns.ts";
+
+export const parcelRowsMax = 10_000;
+
+export interface ParcelRow {
+  readonly fileLine: number;
+  readonly order: OrderNumber;
+  readonly tracking: string;
+  readonly location?: string;
+  /** The cell of the export that lists the shelves of the row's units. */
+  readonly parts?: string;
+  /** If absent, the row covers all of the order's unshipped units. */
+  readonly units?: { readonly line: number; readonly quantity: number };
+  /** The names and skus that a row with a line has, in any columns. */
+  readonly items?: readonly string[];
+  /** The quantity of a row without a line. It must agree with what the order has left. */
+  readonly total?: number;
+  readonly isVoid: boolean;
+}
+
+export interface ParcelFile {
+  readonly rows: readonly ParcelRow[];
+  /** All rows with a tracking text by their order, including those of voided labels. */
+  readonly labels: ReadonlyMap<OrderNumber, readonly ParcelRow[]>;
+  readonly problems: readonly FileProblem[];
+  readonly skipped: number;
+  /** The warnings about the whole file, and about rows. */
+  readonly fileWarnings: readonly FileWarning[];
+  readonly rowWarnings: WarningCollector;
+  /** How the table was read, as the reply shows it. */
+  readonly reading: object;
+}
+
+interface ParcelTable {
+  readonly header: HeadingRow;
+  readonly columns: ReadonlyMap<ParcelColumn, number>;
+  readonly statuses: readonly StatusColumn[];
+  /** The indexes of the columns with an item's name or sku. */
+  readonly itemPlaces: readonly number[];
+  readonly rowWarnings: WarningCollector;
+}
+
+const parcelTables: TableKind<HeadingRow> = {
+  findHeader: (start, isSheet) =>
+    findHeadingRow(start, isSheet, (headings) =>
+      Math.sign(candidateColumns("order", headings).length * candidateColumns("tracking", headings).length),
+    ) ?? {
+      problem:
+        'No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.',
+    },
+  // No sheet with both columns is a better match than another.
+  score: () => 2,
+};
+
+const rowTextsSchema = object("a row", { tracking: text, location: optional(text) });
+const rowUnitsSchema = object("a row", lineUnitsFields);
+
+/** Matches what people, programs and look-up formulas write if there is no label. */
+const noLabelPattern = new RegExp(
+  `${noPattern.source}|^(?:[-–—?.\\s]+|n/?a|nan|null|none|undefined|tb[ad]|pending|ausstehend|open|offen|missing|not found|error|${voidWords})$`,
+  "i",
+);
+
+/** Matches an error value in any language, and one that a formula has joined to other text, as in `DHL #N/A`. */
+const errorInTrackingPattern = /#N\/A|#\p{L}+[!?]/iu;
+
+/** Parses a row, or returns an error message. Returns `undefined` if the row has no tracking text. */
+function readRow(record: TableRecord, table: ParcelTable): ParcelRow | string | undefined {
+  const { line: fileLine, cells } = record;
+  const { header, columns, statuses, rowWarnings } = table;
+  const stored = (column: ParcelColumn): string => cells[columns.get(column) ?? -1] ?? "";
+  const cell = (column: ParcelColumn): string => cellText(stored(column)).trim();
+  const tracking = cell("tracking");
+  const malformed = recordProblem(record, header);
+  if (malformed !== undefined || tracking === "") return malformed;
+  if (noLabelPattern.test(tracking))
+    return void rowWarnings.add(
+      fileLine,
+      `The row is skipped, because ${describeValue(tracking)} is no tracking text. To ship a parcel without a number, write "untracked".`,
+    );
+  const [wrong] = [...columns.values(), ...statuses.map(({ place }) => place)].flatMap(
+    (place) => formulaProblem(header.headings[place] ?? "", cells[place] ?? "") ?? [],
+  );
+  if (wrong !== undefined) return wrong;
+  if (errorInTrackingPattern.test(tracking))
+    return `The tracking text ${describeValue(tracking)} has a spreadsheet's error value. Fix the formula in that cell.`;
+  const order = readOrderNumber(stored("order"));
+  if (order === undefined)
+    return `${describeValue(cell("order"))} is not an order number. Write it as 17 or #17.`;
+  if (isCorruptedCode(tracking) || displayFormatOf(stored("tracking")) === "date")
+    return `A spreadsheet has turned the tracking text into the number or date ${describeValue(tracking)}. Format the column as text, and paste it again.`;
+  const texts = readValue(rowTextsSchema, {
+    tracking,
+    ...(cell("location") && { location: cell("location") }),
+  });
+  if ("status" in texts) return texts.message;
+  const row = { fileLine, order: orderNumber(order), ...texts.value, isVoid: checkStatus(record, table) };
+  if (row.isVoid || cell("line") + cell("quantity") === "") return row;
+  const [line, quantity] = [readInteger(cell("line")), readInteger(cell("quantity"))];
+  if (cell("line") === "" && quantity !== undefined) return { ...row, total: quantity };
+  if (line === undefined || quantity === undefined)
+    return "To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.";
+  const units = readValue(rowUnitsSchema, { line, quantity });
+  const items = table.itemPlaces.flatMap((place) => cellText(cells[place] ?? "").trim() || []);
+  return "status" in units ? units.message : { ...row, units: units.value, parts: cell("parts"), items };
+}
+
+/** Warns about every status but those of a shipped parcel. Returns whether one says that the parcel does not leave. */
+function checkStatus({ line, cells }: TableRecord, { header, statuses, rowWarnings }: ParcelTable): boolean {
+  const given = statuses.map((rule) => ({ ...rule, cell: cellText(cells[rule.place] ?? "") }));
+  const stop = given.find(({ stops, cell }) => stops.test(cell));
+  const odd = stop ?? given.find(({ ships, cell }) => cell !== "" && !ships.test(cell));
+  if (odd === undefined) return false;
+  const cause = `${JSON.stringify(header.headings[odd.place])} is ${describeValue(odd.cell)}`;
+  rowWarnings.add(
+    line,
+    stop
+      ? `The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
+      : `${cause}, which is not understood. Check that the parcel really leaves.`,
+  );
+  return stop !== undefined;
+}
+
+/** Parses a CSV or Excel file. `lastOrder` looks up the number of the market's newest order. */
+export async function readParcelFile(
+  file: Uint8Array,
+  lastOrder: () => Promise<number>,
+): Promise<ParcelFile | FileProblem> {
+  const found = await findTable(file, parcelTables, {}, () => setImmediate());
+  if ("problem" in found) return found;
+  const { bytes, encoding, header, sheet } = found;
+  const { headings } = header;
+  const statuses = findStatusColumns(headings);
+  const yesNoColumns = new YesNoColumnDetector(headings, statuses, true);
+  const records: TableRecord[] = [];
+  for (const record of dataRecords(bytes, encoding, header))
+    if (record === yieldPoint) await setImmediate();
+    else if (records.push(record) <= parcelRowsMax) yesNoColumns.survey(record.cells);
+    else
+      return {
+        problem: `The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
+      };
+  const columns = await chooseParcelColumns(
+    headings,
+    records.map(({ cells }) => cells),
+    lastOrder,
+  );
+  if (typeof columns === "string") return { line: header.line, problem: columns };
+  const itemPlaces = headings.flatMap((heading, place) =>
+    /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? place : [],
+  );
+  const rowWarnings = new WarningCollector();
+  const problems: FileProblem[] = [];
+  const read: ParcelRow[] = [];
+  for (const [i, record] of records.entries()) {
+    if (i % 256 === 255) await setImmediate();
+    const row = readRow(record, { header, columns, statuses, itemPlaces, rowWarnings });
+    if (typeof row === "string") problems.push({ line: record.line, problem: row });
+    else if (row !== undefined) read.push(row);
+  }
+  // A program may list a label twice: when it was bought, and when it was voided.
+  const parcels = Map.groupBy(read, ({ order, tracking }) => `${order} ${tracking}`);
+  const rows = [...parcels.values()].filter((parcel) => !parcel.some(({ isVoid }) => isVoid)).flat();
+  const used = new Map<string, number>([
+    ...columns,
+    ...statuses.map(({ place }, i) => [`status${i ? ` ${i + 1}` : ""}`, place] as const),
+    ...(columns.has("line") ? itemPlaces : []).map(
+      (place, i) => [`item${i ? ` ${i + 1}` : ""}`, place] as const,
+    ),
+  ]);
+  const isIgnored = (place: number): boolean => headings[place] !== "" && ![...used.values()].includes(place);
+  const unread = yesNoColumns.unread(
+    (i) => isIgnored(i) && !/^metadata|^fullyrefunded$/.test(headingKey(headings[i] ?? "")),
+  );
+  const fileWarnings = unreadSheetWarnings(found);
+  if (unread.length > 0)
+    fileWarnings.push(
+      `These yes/no columns were not read: ${listHeadings(unread)}. If one says which parcels leave, name it "shipped".`,
+    );
+  const item = headings[itemPlaces[0] ?? -1];
+  if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
+    fileWarnings.push(
+      `${JSON.stringify(item)} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
+    );
+  return {
+    ...{ rows, problems, rowWarnings, skipped: records.length - rows.length },
+    labels: Map.groupBy(read, ({ order }) => order),
+    fileWarnings: fileWarnings.map((warning) => ({ warning })),
+    reading: {
+      ...{ sheet: sheet?.name, encoding: encoding.label },
+      columns: Object.fromEntries(Array.from(used, ([column, place]) => [column, headings[place]])),
+      ignoredColumns: headings.filter((_, place) => isIgnored(place)),
+    },
+  };
+}

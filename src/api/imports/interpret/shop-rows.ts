@@ -1,0 +1,266 @@
+/**
+ * Converts the records of a shop platform's export to item cells. Such platforms allow things that a market does not:
+ * long names, names of only digits, and two items with the same name or sku. Those texts are changed, with a warning.
+ */
+import { foldName } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { corruptedTextPattern } from "../cells/cell-text.ts";
+import { htmlToPlainText, shortenText } from "../cells/fitted-text.ts";
+import { writePairs } from "../cells/pair-list.ts";
+import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import type { AddRowWarning } from "../findings/warning-collector.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import {
+  type ItemAndProductNames,
+  optionsLabel,
+  type RowCells,
+  shortenWithWarning,
+  type TableVariant,
+  variantName,
+} from "./columns/item-row.ts";
+import { applyRestrictions } from "./columns/restrictions.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { FileSources } from "./file-sources.ts";
+import {
+  appendCodeToName,
+  appendNameSuffix,
+  cleanCellText,
+  discardWarning,
+  possibleNames,
+  scannedCharactersMax,
+  toStoredName,
+} from "./item-names.ts";
+import type { CellByHeading, ShopFormat, ShopItem, ShopReader } from "./shops/shop-format.ts";
+import { parseIntegerCell } from "./shops/shop-format.ts";
+import type { ShopHeader } from "./shops/shop-header.ts";
+import type { TableHeader } from "./table-header.ts";
+import { buildTableVariant, genericTableSystem } from "./table-variant.ts";
+
+const { optionsPerItem } = requestLimits;
+
+/**
+ * Makes item names unique. The first item with a name keeps it. Later ones get a distinguishing code appended, such as
+ * their sku or id. A name that has only digits gets a code too.
+ */
+class UniqueNames {
+  readonly #ownerByName = new Map<string, string>();
+
+  assignUniqueName(name: string, owner: string, hint: string, note: AddRowWarning): string {
+    const key = foldName(name);
+    if (!this.#ownerByName.has(key)) this.#ownerByName.set(key, owner);
+    const isDigits = /^\d+$/.test(name);
+    if (hint === "" || (this.#ownerByName.get(key) === owner && !isDigits)) return name;
+    note(
+      `The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
+    );
+    return appendCodeToName(name, hint, note);
+  }
+}
+
+/**
+ * Identifies the variant in a row of a generic table (not a shop platform's export). The identity consists of the row's
+ * name and options. A row without a name uses its product's name.
+ */
+function identifyTableVariant(
+  { variant, options = [], beside }: ShopItem,
+  { name }: ColumnCells,
+  handle: string,
+): TableVariant | undefined {
+  if (variant === undefined)
+    return name ? { ...buildTableVariant(name, options, handle), ...(beside && { beside }) } : undefined;
+  return buildTableVariant(name || variant.product, variant.options, name ? handle : variant.productId);
+}
+
+export class ShopRowConverter {
+  /** The indexes of the columns that the shop format's reader has accessed. They are not reported as ignored. */
+  readonly columnIndexesRead = new Set<number>();
+  readonly sources: FileSources;
+  readonly #shop: ShopHeader;
+  readonly #restrictions: TableHeader["restrictions"];
+  readonly #cellConverters: readonly (readonly [
+    keyof ColumnCells,
+    NonNullable<ShopFormat["values"]>["name"],
+  ])[];
+  readonly #committedHeadings: readonly string[];
+  readonly #reader: ShopReader;
+  /**
+   * A separate reader for `addSource`. It cannot share a reader with `read`, because each makes its own pass over the
+   * file, and a reader may remember the previous row.
+   */
+  readonly #sourceReader: ShopReader;
+  readonly #productNames = new UniqueNames();
+  readonly #itemNames = new UniqueNames();
+  readonly #skuOwners = new Map<string, string>();
+  /** Caches the last description that was converted from HTML, because variants repeat their product's description. */
+  #lastDescription = { html: "", text: "" };
+
+  constructor(header: TableHeader, shop: ShopHeader, named: UserColumnMapping) {
+    this.#shop = shop;
+    this.#restrictions = header.restrictions;
+    this.sources = new FileSources(shop.format);
+    const { values = {}, committed = [] } = shop.format;
+    this.#committedHeadings = named.has("quantity") ? [] : committed;
+    this.#cellConverters = [...header.columns.keys()]
+      .filter((one) => !named.has(one))
+      .map((one) => [one, values[one]]);
+    this.#reader = shop.format.open();
+    this.#sourceReader = shop.format.open();
+  }
+
+  /**
+   * The first pass over the file: lets the format's readers inspect a record in advance, because a row's meaning may
+   * depend on later rows. Must be called for all records before the first call of `read`.
+   */
+  survey(record: readonly string[], cells: ColumnCells): void {
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, cells, discardWarning);
+    for (const reader of [this.#reader, this.#sourceReader]) reader.survey?.(row, own);
+  }
+
+  /**
+   * The second pass: records the identity of a record's item. Must be called for all records after `survey`, and before
+   * the first call of `read`.
+   */
+  addSource(record: readonly string[], cells: ColumnCells): void {
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, cells, discardWarning);
+    const item = this.#sourceReader.item(row, own, discardWarning);
+    if (typeof item !== "string") this.sources.add(item, { ...own, ...item.cells });
+  }
+
+  /** Returns the cells of the record's item, or the reason why the record is skipped. */
+  read(record: readonly string[], given: RowCells, note: AddRowWarning): RowCells | string {
+    const { format } = this.#shop;
+    const row = this.#cellLookup(record);
+    const own = this.#convertCells(record, given.cells, note);
+    const item = this.#reader.item(row, own, note);
+    if (typeof item === "string") return item;
+    if (item.problem !== undefined) return { ...given, problem: item.problem };
+    const cells = { ...own, ...item.cells };
+    const identity = this.sources.identify(item, cells);
+    const source = identity && { ...identity, ...possibleNames(item, cells) };
+    const variant =
+      format.name === genericTableSystem ? identifyTableVariant(item, cells, row("Handle")) : undefined;
+    const coded = this.#writeUniqueNames(cells, item, note);
+    if (cells.title) cells.title = this.#descriptionToTitle(cells.title, note);
+    if (cells.topic) cells.topic = cleanCellText(cells.topic);
+    const stores = given.stores.map(({ location, cell }) => ({
+      location,
+      cell: format.storeValue?.(cell, location, row, note) ?? cell,
+    }));
+    const committed = parseIntegerCell(row(...this.#committedHeadings));
+    return {
+      cells,
+      stores,
+      ...(Number.isInteger(committed) && committed > 0 && { committed }),
+      identity: {
+        ...(coded && { coded }),
+        ...(source && { source }),
+        ...(variant && { variant }),
+        ...(item.otherName && { otherName: toStoredName(item.otherName) }),
+        ...(item.isPool && { isPool: true }),
+        ...(item.pool && { usesPool: true }),
+      },
+    };
+  }
+
+  #cellLookup(record: readonly string[]): CellByHeading {
+    return (...headings) => {
+      for (const heading of headings) {
+        const place = this.#shop.placeOf(heading);
+        if (place === undefined) continue;
+        this.columnIndexesRead.add(place);
+        return withoutNumberMarker(record[place] ?? "");
+      }
+      return "";
+    };
+  }
+
+  #convertCells(record: readonly string[], given: Readonly<ColumnCells>, note: AddRowWarning): ColumnCells {
+    const row = this.#cellLookup(record);
+    const cells = { ...given };
+    for (const [column, value] of this.#cellConverters)
+      if (value) cells[column] = value(cells[column] ?? "", row, note);
+    return Object.assign(cells, applyRestrictions(record, this.#restrictions, note));
+  }
+
+  /**
+   * Writes the item's final name, sku, product and components into `cells`. Returns the alternative names, with a
+   * distinguishing code appended, that the item would get if an earlier row had the same name.
+   */
+  #writeUniqueNames(
+    cells: ColumnCells,
+    item: ShopItem,
+    note: AddRowWarning,
+  ): ItemAndProductNames | undefined {
+    const { id: given, hint = given, variant, pool } = item;
+    const id = given || cells.sku || "";
+    if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
+      note("The sku is also used by an earlier row, so this item gets no sku.");
+      cells.sku = "";
+    }
+    if ([...(cells.sku ?? "")].length > requestLimits.skuCodePoints) {
+      note("The sku is too long, so this item gets no sku.");
+      cells.sku = "";
+    }
+    if (cells.sku) this.#skuOwners.set(cells.sku, id);
+    const own = shortenWithWarning(cleanCellText(cells.name ?? ""), "name", note);
+    const asVariant = variant && this.#writeProductAndOptions(cells, variant, note);
+    if (pool !== undefined) {
+      const used = this.#itemNames.assignUniqueName(
+        shortenText(cleanCellText(pool.name)),
+        pool.id,
+        pool.hint,
+        discardWarning,
+      );
+      cells.uses = writePairs([{ name: used, value: "1" }]);
+    }
+    const name = own || asVariant?.name || "";
+    const code = cells.sku || hint;
+    cells.name = name && this.#itemNames.assignUniqueName(name, id, code, note);
+    if (own === "" && asVariant?.coded !== undefined) return asVariant.coded;
+    return name === "" || code === "" ? undefined : { name: appendCodeToName(name, code, discardWarning) };
+  }
+
+  /**
+   * Writes a variant's product and options into `cells`. Returns the variant's default name, which is built from both.
+   */
+  #writeProductAndOptions(
+    cells: ColumnCells,
+    { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
+    note: AddRowWarning,
+  ): { readonly name: string; readonly coded?: ItemAndProductNames } {
+    const plain = shortenWithWarning(cleanCellText(given), "name", note);
+    const product = this.#productNames.assignUniqueName(plain, productId, productId, note);
+    if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
+    const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
+      name: shortenWithWarning(cleanCellText(name), "option", note),
+      value: shortenWithWarning(cleanCellText(value), "option", note),
+    }));
+    const { isInventory } = this.#shop.format;
+    if (!isInventory) Object.assign(cells, { product, options: writePairs(options) });
+    const ending = variantName("", cleanCellText(label ?? optionsLabel(options)));
+    const name = appendNameSuffix(product, ending, cells.name ? discardWarning : note);
+    if (productId === given) return { name };
+    const coded = appendCodeToName(plain, productId, discardWarning);
+    return {
+      name,
+      coded: {
+        name: appendNameSuffix(coded, ending, discardWarning),
+        ...(!isInventory && { product: coded }),
+      },
+    };
+  }
+
+  #descriptionToTitle(html: string, note: AddRowWarning): string {
+    if (html !== this.#lastDescription.html)
+      this.#lastDescription = {
+        html,
+        text: cleanCellText(htmlToPlainText(html.slice(0, scannedCharactersMax))),
+      };
+    const title = shortenWithWarning(this.#lastDescription.text, "title", note);
+    if (!corruptedTextPattern.test(title)) return title;
+    note("The description is left out, because a wrong encoding has damaged it.");
+    return "";
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * Declares the export formats of shop platforms that need no custom code. To support another platform, add it here.
+ * Columns that a declaration omits are recognised by their headings, as in any spreadsheet. So are columns that
+ * restrict selling.
+ */
+
+import { noPattern } from "../../cells/yes-no.ts";
+import type { ItemColumn } from "../columns/item-columns.ts";
+import { LayoutReader, type RowLayout } from "./row-layout.ts";
+import { requiresShippingFromType, type ShopFormat } from "./shop-format.ts";
+
+interface ShopDescription
+  extends RowLayout,
+    Pick<ShopFormat, "name" | "signs" | "columns" | "translations" | "hasNoIds"> {
+  /** Matches the heading of a per-location quantity column, and captures the location's name. */
+  readonly stores?: RegExp;
+  /** Matches a remark in a column heading. The remark is ignored when the column is identified. */
+  readonly remark?: RegExp;
+  /** For each column, a pattern for the part of a cell that is removed before the cell is read. */
+  readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
+}
+
+export function createShopFormat(description: ShopDescription): ShopFormat {
+  const { tracking = [], stores, remark, dropped = {} } = description;
+  return {
+    ...description,
+    values: {
+      ...(description.columns.requiresShipping && { requiresShipping: requiresShippingFromType }),
+      ...Object.fromEntries(
+        Object.entries(dropped).map(([column, part]) => [column, (cell: string) => cell.replace(part, "")]),
+      ),
+    },
+    ...(stores && { listsAllStores: true, storeOf: (heading) => stores.exec(heading)?.[1] }),
+    ...(remark && { bareHeading: (heading) => heading.replace(remark, "") }),
+    storeValue: (cell, _, row) => (noPattern.test(row(...tracking)) ? "" : cell),
+    open: () => new LayoutReader(description),
+  };
+}
+
+/**
+ * Builds the pairs of column headings for product options 1, 2 and so on. `name` and `value` are templates, in which
+ * `#` stands for the option's number.
+ */
+export const numberedOptionHeadings = (
+  name: string,
+  value: string,
+  numbers = [..."123456"],
+): NonNullable<RowLayout["options"]> => numbers.map((n) => [name.replace("#", n), value.replace("#", n)]);
+
+const bundleSkipReason = "it is a bundle or lists a part of one";
+
+const shopDescriptions: readonly ShopDescription[] = [
+  {
+    name: "etsy",
+    hasNoIds: true,
+    signs: ["Title", "Currency code", "Materials", "Image1"],
+    columns: { name: ["Title"], title: ["Description"] },
+    // An Etsy listing with variations has several comma-separated skus in one cell. Ignore such a cell.
+    dropped: { sku: /^.*,.*/s },
+    hasChoices: [/./, "Variation 1 values"],
+  },
+  {
+    name: "wix",
+    signs: ["handleId|handle", "fieldType", "name"],
+    columns: {
+      name: ["name"],
+      title: ["description", "plainDescription"],
+      topic: ["collection", "categorySlugs"],
+      quantity: ["inventory"],
+    },
+    translations: { "productOptionDescription#": ["productOptionChoices#"] },
+    dropped: { topic: /;.*/s },
+    handle: ["handleId", "handle"],
+    isProduct: [/^product$/i, "fieldType"],
+    options: numberedOptionHeadings("productOptionName#", "productOptionDescription#"),
+    hasChoices: [/./, "productOptionName1"],
+    surcharge: "surcharge",
+    discounts: ["discountValue"],
+    skipped: { "it has only a picture": [/^media$/i, "fieldType"] },
+  },
+  {
+    name: "squarespace",
+    signs: ["Product ID [Non Editable]", "Title", "SKU"],
+    columns: {
+      name: ["Title"],
+      sku: ["SKU"],
+      title: ["Description"],
+      topic: ["Categories"],
+      price: ["Price"],
+      requiresShipping: ["Requires shipping", "Product Type [Non Editable]"],
+    },
+    dropped: { topic: /^\/|,.*/gs },
+    handle: ["Product ID [Non Editable]"],
+    options: numberedOptionHeadings("Option Name #", "Option Value #"),
+    discounts: ["Sale Price"],
+  },
+  {
+    name: "bigcommerce",
+    signs: ["Item", "ID", "Name", "Options", "Inventory Tracking"],
+    columns: {
+      name: ["Name"],
+      price: ["Price"],
+      quantity: ["Current Stock"],
+      requiresShipping: ["Requires shipping", "Type"],
+    },
+    handle: ["ID"],
+    isChild: [/^variant$/i, "Item"],
+    optionList: [/Name=([^|]*)\|Value=(.*?)(?=[:[]#|\[http|\|?Type=|$)/g, "Options"],
+    tracking: ["Inventory Tracking"],
+    discounts: ["Sale Price"],
+    skipped: { "it has only a picture": [/^(?:image|video)$/i, "Item"] },
+  },
+  {
+    name: "bigcommerce",
+    signs: ["Item Type", "Product Name", "Product Code/SKU"],
+    columns: {
+      name: ["Product Name"],
+      sku: ["Product Code/SKU"],
+      price: ["Price"],
+      requiresShipping: ["Requires shipping", "Product Type"],
+    },
+    dropped: { topic: /;.*/s, price: /^\[FIXED\]/ },
+    handle: ["Product ID"],
+    isChild: [/^sku$/i, "Item Type"],
+    isProduct: [/^product$/i, "Item Type"],
+    optionList: [/\[\w+\]([^=]*)=(.*?)(?=:#|,\[|$)/g, "Product Name"],
+    tracking: ["Track Inventory"],
+    discounts: ["Sale Price"],
+    skipped: {
+      "it is a rule, whose change of price or availability is not applied": [/^rule$/i, "Item Type"],
+    },
+  },
+  {
+    name: "lightspeed",
+    signs: ["handle", "variant_option_one_name", "retail_price"],
+    columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
+    stores: /^inventory[_ ](.+)$/i,
+    handle: ["handle"],
+    options: numberedOptionHeadings("variant_option_#_name", "variant_option_#_value", [
+      "one",
+      "two",
+      "three",
+    ]),
+    tracking: ["track_inventory"],
+    skipped: { [bundleSkipReason]: [/./, "composite_sku"] },
+  },
+  {
+    name: "loyverse",
+    signs: ["Handle", "Name", "Sold by weight"],
+    columns: { name: ["Name"], price: ["Default price", "Price"] },
+    remark: /(?<=^price) ?\[.*/is,
+    stores: /^in[ _]?stock[ _]?\[(.+)\]$/i,
+    dropped: { price: /^variable$/i },
+    handle: ["Handle"],
+    options: numberedOptionHeadings("Option # name", "Option # value"),
+    tracking: ["Track stock"],
+    skipped: {
+      [bundleSkipReason]: [/./, "SKU of included item"],
+      "it is sold by weight": [/^[yt1]/i, "Sold by weight"],
+    },
+  },
+  {
+    name: "medusa",
+    signs: ["Product Handle", "Product Title", "Variant Title"],
+    columns: { name: ["Product Title"], sku: ["Variant SKU"] },
+    translations: {
+      "Variant Option # Name": ["Option # Name"],
+      "Variant Option # Value": ["Option # Value"],
+    },
+    handle: ["Product Handle"],
+    options: numberedOptionHeadings("Variant Option # Name", "Variant Option # Value"),
+    tracking: ["Variant Manage Inventory"],
+  },
+];
+
+export const declaredShopFormats: readonly ShopFormat[] = shopDescriptions.map(createShopFormat);

@@ -1,0 +1,92 @@
+/**
+ * Reads Magento's catalog and stock source exports. A `configurable` product lists its variants, as in
+ * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
+ * another row.
+ */
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import {
+  type CellByHeading,
+  parseIntegerCell,
+  requiresShippingFromType,
+  retiredCellConverter,
+  type ShopFormat,
+  type ShopItem,
+  type ShopReader,
+  warnAboutIgnoredPrice,
+} from "./shop-format.ts";
+
+function createReader(): ShopReader {
+  const variants = new Map<string, NonNullable<ShopItem["variant"]>>();
+  const skus = new Set<string>();
+  return {
+    survey(row, { name: product = "" }) {
+      if (row("store_view_code") === "") skus.add(row("sku"));
+      if (product === "") return;
+      for (const variation of row("configurable_variations").split("|")) {
+        // Split only at commas that precede `name=`, because a value may contain commas.
+        const pairs = variation.split(/,(?=\s*\w+=)/).map((pair) => {
+          const [name = "", ...value] = pair.split("=");
+          return { name: name.trim(), value: value.join("=").trim() };
+        });
+        const sku = pairs.find(({ name }) => name === "sku")?.value;
+        const options = pairs.filter(({ name, value }) => value !== "" && !/^(?:sku|default)$/.test(name));
+        if (sku !== undefined && !variants.has(sku))
+          variants.set(sku, { productId: row("sku"), product, options });
+      }
+    },
+    item(row, cells, note) {
+      const [id, type] = [row("sku"), row("product_type").toLowerCase()];
+      if (row("store_view_code") !== "" && skus.has(id)) return "it is another store view of an item";
+      if (type === "configurable") return "it is a product, whose variants are the items";
+      if (type === "grouped") return "it only groups other items";
+      if (type === "bundle") return "it is a bundle whose parts the buyer chooses";
+      if (cells.price !== row("special_price")) warnAboutIgnoredPrice(row, note, "special_price");
+      const variant = variants.get(id);
+      return { id, ...(variant && { variant }) };
+    },
+  };
+}
+
+/**
+ * Returns a converter that reads a quantity as 0 if the column `status` marks it as out of stock, because Magento does
+ * not sell such units.
+ */
+const zeroIfOutOfStock =
+  (status: string) =>
+  (cell: string, row: CellByHeading, note: AddRowWarning): string => {
+    if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
+    note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
+    return "0";
+  };
+
+export const magentoCatalog: ShopFormat = {
+  name: "magento-catalog",
+  signs: ["sku", "product_type", "attribute_set_code|store_view_code|product_online"],
+  columns: {
+    name: ["name"],
+    sku: ["sku"],
+    title: ["description", "short_description"],
+    topic: ["categories"],
+    price: ["price"],
+    quantity: ["qty"],
+    retired: ["product_online"],
+    requiresShipping: ["requires shipping", "product_type"],
+  },
+  values: {
+    topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
+    quantity: zeroIfOutOfStock("is_in_stock"),
+    retired: retiredCellConverter([1], [0, 2]),
+    requiresShipping: requiresShippingFromType,
+  },
+  applies: ["is_in_stock"],
+  open: createReader,
+};
+
+export const magentoSources: ShopFormat = {
+  name: "magento-stock-sources",
+  signs: ["source_code", "sku", "quantity"],
+  columns: { sku: ["sku"], location: ["source_code"], quantity: ["quantity"] },
+  values: { quantity: zeroIfOutOfStock("status") },
+  isInventory: true,
+  open: () => ({ item: () => ({ id: "" }) }),
+};

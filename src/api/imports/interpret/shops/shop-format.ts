@@ -1,0 +1,182 @@
+/**
+ * Describes the export format of another shop platform: how it is recognised, which heading supplies which item field,
+ * and how its rows belong together. Headings are compared by their letters and digits only.
+ */
+
+import type { Pair } from "../../cells/pair-list.ts";
+import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
+import type { TableVariant } from "../columns/item-row.ts";
+
+/**
+ * Looks up a cell of one row by heading. It uses the first of these headings that the file has, and returns an empty
+ * string if it has none.
+ */
+export type CellByHeading = (...headings: readonly string[]) => string;
+
+export interface ShopItem {
+  /**
+   * The item's id in the file, which distinguishes items with the same name or sku. It is empty if the sku suffices.
+   * For a variant, it may consist of the product's handle (its URL name) and the option values, separated by line
+   * breaks.
+   */
+  readonly id: string;
+  /**
+   * A short text that is appended to the item's name if another item has the same name and this one has no sku.
+   * Default: `id`.
+   */
+  readonly hint?: string;
+  /** Set if the row cannot be read without doubt, which refuses the file. */
+  readonly problem?: string;
+  /** Cells that override the row's own. A variant without a name is named after its product and options. */
+  readonly cells?: ColumnCells;
+  readonly variant?: {
+    /** Distinguishes the product from others of the same name. */
+    readonly productId: string;
+    readonly product: string;
+    readonly options: readonly Pair[];
+    /** The text that follows the product's name in the variant's name. Default: the values of the options. */
+    readonly label?: string;
+  };
+  /**
+   * Set for a row that has options but is not a variant, because no other row shares its name. This occurs only in
+   * tables that are not a known shop platform's export.
+   */
+  readonly options?: readonly Pair[];
+  readonly beside?: TableVariant["beside"];
+  /**
+   * An alternative name by which to look for the item in the market. An earlier import may have named it differently,
+   * because the name depends on whether the product has other variants in the file.
+   */
+  readonly otherName?: string;
+  /** Set if this item only holds the stock that its product's variants share. */
+  readonly isPool?: true;
+  /** Set if this variant has no stock of its own: the `id` and name of the item that holds the shared stock. */
+  readonly pool?: { readonly id: string; readonly name: string; readonly hint: string };
+}
+
+/** Interprets the rows of one file in a shop platform's format. */
+export interface ShopReader {
+  /**
+   * Called for every row in a first pass, before any call of `item`, because a row's meaning may depend on later rows.
+   */
+  survey?(row: CellByHeading, cells: ColumnCells): void;
+  /** Returns the row's item, or a phrase that completes "The row is skipped, because …". */
+  item(row: CellByHeading, cells: ColumnCells, note: AddRowWarning): ShopItem | string;
+}
+
+export interface ShopFormat {
+  /** The format's name, as the import's reply reports it. */
+  readonly name: string;
+  /** The headings that a file must have to be recognised as this format. `|` separates alternatives. */
+  readonly signs: readonly string[];
+  /**
+   * For each item field, the column headings that can supply it, the preferred one first. If the file has several price
+   * columns, the user must choose one. If it has none of a field's headings, the generic headings for that field are
+   * tried. An empty list disables that fallback.
+   */
+  readonly columns: Readonly<Partial<Record<ItemColumn, readonly string[]>>>;
+  /** Other spellings of headings, such as those in other languages. `#` stands for a number. */
+  readonly translations?: Readonly<Record<string, readonly string[]>>;
+  /**
+   * Functions that convert the platform's cell values to Bazaar's, by item field. A field that the user mapped with
+   * `--column` is not converted.
+   */
+  readonly values?: Readonly<
+    Partial<Record<ItemColumn, (cell: string, row: CellByHeading, note: AddRowWarning) => string>>
+  >;
+  /**
+   * The headings of the sale restrictions that the converters in `values` handle. They are exempt from the import's
+   * warning about restrictions that it cannot apply.
+   */
+  readonly applies?: readonly string[];
+  /**
+   * Set if the platform gives each item a globally unique id (Square calls it a token). Such a file has no ids for
+   * products.
+   */
+  readonly hasTokens?: true;
+  /** Set if rows have neither a handle nor an id, so that the title identifies them. */
+  readonly hasNoIds?: true;
+  /** Set if the file lists only the stock of existing items. */
+  readonly isInventory?: true;
+  /**
+   * Set if the file's per-location columns together list all of the shop's units. That includes any units that an
+   * earlier import has put at the location `default`.
+   */
+  readonly listsAllStores?: true;
+  /**
+   * The possible headings of the column that counts units sold but not yet shipped. The platform's quantity column does
+   * not include those units.
+   */
+  readonly committed?: readonly string[];
+  /** Set if the platform exports prices with more decimals than it displays, so that the import must round them. */
+  readonly roundsPrices?: true;
+  /** Removes from a column heading any remark that must be ignored when the heading is matched. */
+  readonly bareHeading?: (heading: string) => string;
+  /** If this is the heading of a per-location quantity column, returns the location's name. */
+  storeOf?(heading: string): string | undefined;
+  /** Converts a cell of a per-location quantity column to a quantity that the import can read. */
+  storeValue?(cell: string, store: string, row: CellByHeading, note: AddRowWarning): string;
+  open(): ShopReader;
+}
+
+/**
+ * Parses a count or numeric code that a spreadsheet may have formatted, such as `1.0` or `1,200`. An empty cell gives
+ * 0, and any other text `NaN`.
+ */
+export function parseIntegerCell(cell: string): number {
+  const text = cell.normalize("NFKC").replace(/^'/, "");
+  return Number(
+    /^-?\d{1,3}(?:[ ,.']\d{3})+$/.test(text) ? text.replace(/[ ,.']/g, "") : text.replace(",", "."),
+  );
+}
+
+/**
+ * Returns a function that converts a shop platform's product status to a `retired` cell. An unknown status gives a text
+ * that the import refuses.
+ */
+export const retiredCellConverter =
+  (onSale: readonly (string | number)[], retired: readonly (string | number)[]) =>
+  (cell: string): string => {
+    if (cell === "") return "";
+    const state = Number.isNaN(parseIntegerCell(cell)) ? cell.toLowerCase() : parseIntegerCell(cell);
+    if ([...onSale, "true", "yes", "y"].includes(state)) return "no";
+    return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
+  };
+
+/**
+ * Converts a shop platform's product type, such as `virtual`, to a `requiresShipping` cell. An unknown type gives an
+ * empty cell.
+ */
+export function requiresShippingFromType(given: string): string {
+  const cell = given.normalize("NFKC");
+  if (noPattern.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
+    return "no";
+  return yesPattern.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
+}
+
+/** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
+export function readNumberedColumnPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {
+  return Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
+}
+
+/**
+ * Warns if the row has a discount or special price under one of these headings, because the import uses only the
+ * regular price.
+ */
+export function warnAboutIgnoredPrice(
+  row: CellByHeading,
+  note: AddRowWarning,
+  ...headings: readonly string[]
+): void {
+  for (const heading of headings)
+    if (/[1-9]/.test(row(heading)))
+      note(`${JSON.stringify(heading)} is not applied: the item gets its regular price.`);
+}
+
+/** The result for a variant whose `Parent` cell fits several products. `example` shows how to write an id there. */
+export const ambiguousParent = (parent: string, example: string): ShopItem => ({
+  id: "",
+  problem: `The parent ${JSON.stringify(parent.slice(0, 60))} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${example}.`,
+});

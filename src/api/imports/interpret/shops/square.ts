@@ -1,0 +1,73 @@
+/**
+ * Reads Square's item library export. Each row is one variation of an item, and has several columns for each location.
+ */
+import { cleanName } from "../../../../market/values/names.ts";
+import {
+  type CellByHeading,
+  readNumberedColumnPairs,
+  type ShopFormat,
+  type ShopReader,
+  warnAboutIgnoredPrice,
+} from "./shop-format.ts";
+
+const optionsMax = 6;
+
+const isRegularVariation = (row: CellByHeading): boolean =>
+  /^(?:regular)?$/i.test(row("Variation Name")) && row("Option Value 1") === "";
+
+function createReader(): ShopReader {
+  /**
+   * The names of the items that have real variations, and not only the "Regular" one that Square gives to every item.
+   */
+  const products = new Set<string>();
+  return {
+    survey(row, { name = "" }) {
+      if (!isRegularVariation(row)) products.add(cleanName(name));
+    },
+    item(row, { name = "" }, note) {
+      const product = cleanName(name);
+      const [id, label] = [row("Token"), row("Variation Name")];
+      warnAboutIgnoredPrice(row, note, "Online Sale Price");
+      if (!products.has(product)) return { id, otherName: `${product} - Regular` };
+      const named = readNumberedColumnPairs(optionsMax, (n) => ({
+        name: row(`Option Name ${n}`) || `Option ${n}`,
+        value: row(`Option Value ${n}`),
+      }));
+      const options = named.length > 0 ? named : [{ name: "Variation", value: label || "Regular" }];
+      return {
+        id,
+        cells: { name: "" },
+        ...(isRegularVariation(row) && { otherName: product }),
+        variant: { productId: product, product, options, ...(label !== "" && { label }) },
+      };
+    },
+  };
+}
+
+export const square: ShopFormat = {
+  name: "square",
+  signs: ["Item Name", "Variation Name", "Token|SKU"],
+  columns: {
+    name: ["Item Name"],
+    sku: ["SKU"],
+    title: ["Description"],
+    topic: ["Reporting Category", "Category", "Categories"],
+    price: ["Price"],
+    retired: ["Archived"],
+  },
+  values: {
+    // A "variable" price is entered by the seller at the till, so the row gives no price.
+    price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
+  },
+  hasTokens: true,
+  listsAllStores: true,
+  storeOf: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
+  storeValue(cell, store, row, note) {
+    const quantity = row(`New Quantity ${store}`) || cell;
+    if (row(`Price ${store}`) !== row("Price")) warnAboutIgnoredPrice(row, note, `Price ${store}`);
+    if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
+    if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
+    return "";
+  },
+  open: createReader,
+};

@@ -1,0 +1,154 @@
+/**
+ * Reads WooCommerce's product export. A row of type `variation` refers to its parent, of type `variable`, by sku or as
+ * `id:12`.
+ *
+ * WooCommerce may keep the stock on the parent instead of its variations. The parent is then imported as a retired
+ * item, which cannot be ordered, and the variations use its stock.
+ */
+import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
+import type { ColumnCells } from "../columns/item-columns.ts";
+import {
+  ambiguousParent,
+  type CellByHeading,
+  readNumberedColumnPairs,
+  requiresShippingFromType,
+  retiredCellConverter,
+  type ShopFormat,
+  type ShopReader,
+  warnAboutIgnoredPrice,
+} from "./shop-format.ts";
+
+/** Maximum number of attribute columns that are read. WooCommerce itself has no limit. */
+const attributesMax = 20;
+
+/** Whether the row has this product type. A row may have several, as in `variation, virtual`. */
+const hasType = (type: string, row: CellByHeading): boolean =>
+  row("Type")
+    .toLowerCase()
+    .split(",")
+    .some((one) => one.trim() === type);
+const rowId = (row: CellByHeading): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
+/** The identifiers by which variations may refer to the product in this row. */
+const productKeys = (row: CellByHeading): readonly string[] =>
+  [rowId(row), row("SKU")].filter(Boolean).map(stripIdDecimals);
+const parentKey = (row: CellByHeading): string => stripIdDecimals(row("Parent"));
+const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
+
+function createReader(): ShopReader {
+  const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
+  /**
+   * The products whose variations share one stock. Each is identified by id or by sku, whichever the variations' rows
+   * use.
+   */
+  const shared = new Set<string>();
+  /**
+   * The products whose stock is shared by a virtual variation (one that is not shipped). Such a product must not be
+   * marked as requiring shipping, because the virtual variation would inherit that.
+   */
+  const virtual = new Set<string>();
+  const ambiguous = new Set<string>();
+  return {
+    survey(row, cells) {
+      if (hasType("variation", row) && inheritsStock(cells)) {
+        shared.add(parentKey(row));
+        if (cells.requiresShipping === "no") virtual.add(parentKey(row));
+      }
+      if (!hasType("variable", row)) return;
+      for (const key of productKeys(row)) {
+        const other = parents.get(key);
+        if (other && (other.id !== rowId(row) || other.cells.name !== cells.name)) ambiguous.add(key);
+        parents.set(key, { id: rowId(row), cells });
+      }
+    },
+    item(row, cells, note) {
+      const id = rowId(row);
+      if (hasType("grouped", row)) return "it only groups other items";
+      if (hasType("variable", row)) {
+        if (!cells.quantity || !productKeys(row).some((key) => shared.has(key)))
+          return "it is a product, whose variants are the items";
+        note(
+          "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
+        );
+        const shipping = productKeys(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
+        return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
+      }
+      if (cells.price !== row("Sale price")) warnAboutIgnoredPrice(row, note, "Sale price");
+      if (!hasType("variation", row)) return { id, hint: row("ID") };
+      if (ambiguous.has(parentKey(row))) return ambiguousParent(parentKey(row), "id:12");
+      const parent = parents.get(parentKey(row));
+      const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
+      if (parent === undefined) {
+        note("The variant's product is not in the file, so it is read as an item by itself.");
+        return { id, hint: row("ID"), cells: { quantity } };
+      }
+      const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;
+      const options = readNumberedColumnPairs(attributesMax, (n) => ({
+        name: row(`Attribute ${n} name`),
+        value: row(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
+      }));
+      const isPooled = quantity === "" && Boolean(parent.cells.quantity);
+      return {
+        id,
+        hint: row("ID"),
+        cells: {
+          quantity,
+          title: cells.title || title,
+          topic: cells.topic || topic,
+          ...(cells.name === product && { name: "" }),
+          ...(retired === "yes" && { retired }),
+          ...(maxPerOrder && { maxPerOrder }),
+        },
+        variant: { productId: parent.id, product, options },
+        ...(isPooled && { pool: { id: parent.id, name: product, hint: sku || parent.id.slice(3) } }),
+      };
+    },
+  };
+}
+
+export const wooCommerce: ShopFormat = {
+  name: "woocommerce",
+  signs: ["ID|SKU", "Type", "Regular price", "Parent|Published"],
+  columns: {
+    name: ["Name"],
+    sku: ["SKU"],
+    title: ["Description", "Short description"],
+    topic: ["Categories"],
+    price: ["Regular price"],
+    quantity: ["Stock"],
+    retired: ["Published"],
+    requiresShipping: ["Requires shipping", "Type"],
+  },
+  translations: {
+    Type: ["Typ", "Tipo"],
+    SKU: ["Artikelnummer", "UGS"],
+    Name: ["Nom", "Nome", "Nombre"],
+    Published: ["Veröffentlicht", "Publié", "Pubblicato", "Publicado"],
+    Description: ["Beschreibung", "Descrizione", "Descripción"],
+    "Short description": ["Kurzbeschreibung", "Description courte", "Breve descrizione", "Descripción corta"],
+    Categories: ["Kategorien", "Catégories", "Categorie", "Categorías"],
+    "Regular price": ["Regulärer Preis", "Tarif régulier", "Prezzo di listino", "Precio normal"],
+    "Sale price": ["Angebotspreis", "Tarif promo", "Prezzo in offerta", "Precio rebajado"],
+    Stock: ["Bestand", "Lager", "Lagerbestand", "Magazzino", "Inventario"],
+    Parent: ["Übergeordnetes Produkt", "Genitore", "Superior"],
+    "Attribute # name": [
+      "Attribut # Name",
+      "Nom de l’attribut #",
+      "Nome dell’attributo #",
+      "Nombre del atributo #",
+    ],
+    "Attribute # value(s)": [
+      "Attribut # Wert(e)",
+      "Valeur(s) de l’attribut #",
+      "Valore dell’attributo #",
+      "Valor(es) del atributo #",
+    ],
+  },
+  values: {
+    // The export writes line breaks as `\n`.
+    title: (cell) => cell.replaceAll("\\n", " "),
+    topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
+    retired: retiredCellConverter([1], [0, -1, 2]),
+    requiresShipping: requiresShippingFromType,
+  },
+  open: createReader,
+};

@@ -1,0 +1,189 @@
+/** Finds the heading row of a table of items, and decides what its columns mean. */
+
+import { type FileProblem, headingsToOffer } from "../findings/file-problem.ts";
+import type { TableKind } from "../read/found-table.ts";
+import { findHeadingRow, type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
+import { readRecords } from "../read/table-records.ts";
+import {
+  type ColumnChoice,
+  chooseColumns,
+  findBareOptionColumn,
+  listHeadings,
+} from "./columns/column-choice.ts";
+import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-columns.ts";
+import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
+import type { ItemColumn } from "./columns/item-columns.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
+import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
+import { isBarcodeHeading, meaningsInStockFile } from "./columns/stock-headings.ts";
+import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
+import { columnFlag, findHeadingIndexes, type UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
+
+export interface TableHeader extends ColumnChoice, HeadingRow {
+  /** The per-location quantity columns, each with its location, index and heading. */
+  readonly stores: readonly (LocationInImportFile & { readonly place: number; readonly heading: string })[];
+  /** The filled cells above the headings. */
+  readonly titles: readonly string[];
+  readonly shop: ShopHeader | undefined;
+  readonly restrictions: readonly RestrictionColumn[];
+  /**
+   * The heading that the user chose with `--column options=HEADING`. Set only if that column has bare values, such as
+   * `XL` instead of `size=XL`. An empty string means that the user turned the options column off.
+   */
+  readonly namedOption: string | undefined;
+}
+
+/** The indexes of the columns whose quantities are read. */
+export const quantityPlaces = ({ columns, stores }: TableHeader): number[] =>
+  [columns.get("quantity") ?? [], stores.map(({ place }) => place)].flat();
+
+export const isExport = ({ shop, headings }: TableHeader): boolean =>
+  shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
+
+/** What a table is read for. */
+export interface TablePurpose {
+  /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
+  readonly isDelivery?: boolean;
+  /** The job that the user has named. `openStockFile` reads the files of `receive` and `count`. */
+  readonly job?: "edit" | StockJob | undefined;
+}
+
+export type StockJob = "receive" | "count";
+
+/** Whether a job changes nothing but stock. */
+export const isStockJob = (job: TablePurpose["job"]): job is StockJob => job === "receive" || job === "count";
+
+/** This many rows are examined to decide whether a column holds quantities or yes/no values. */
+const sampleRowCount = 500;
+
+/**
+ * Finds the heading row: the first row that matches a shop platform's format, or else the row that names the most item
+ * fields. `start` is the beginning of the file's text, and must include that row. `currency` is the market's currency.
+ */
+function findHeader(
+  start: string,
+  currency: string,
+  named: UserColumnMapping,
+  isSheet: boolean,
+  purpose: TablePurpose,
+): TableHeader | FileProblem {
+  const { isDelivery = false } = purpose;
+  const isStock = isStockJob(purpose.job);
+  const meaningOf = createHeadingRecognizer(currency);
+  const adjust = isStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
+  const meaningsOf = (headings: readonly string[]) =>
+    adjust?.(headings, headings.map(meaningOf), named) ?? headings.map(meaningOf);
+  let widest: readonly string[] = [];
+  const best = findHeadingRow(start, isSheet, (headings) => {
+    if (headings.length > widest.length) widest = headings;
+    const found = new Set(meaningsOf(headings).flatMap((meaning) => meaning?.column ?? []));
+    for (const [column, heading] of named)
+      if (findHeadingIndexes(heading, headings).length > 0) found.add(column);
+    const stores = headings.some((heading) => parseLocationHeading(heading) !== undefined) ? 1 : 0;
+    return recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
+  });
+  if (best === undefined)
+    return {
+      problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${columnFlag("name")}.`,
+      headings: headingsToOffer(widest),
+    };
+  const { separator, line, headings } = best;
+  const rows: (readonly string[])[] = [];
+  const above: (readonly string[])[] = [];
+  for (const row of readRecords([start], separator))
+    if (row.line < line) above.push(row.cells);
+    else if (
+      row.line > line &&
+      !repeatsHeadings(row.cells, headings) &&
+      rows.push(row.cells) === sampleRowCount
+    )
+      break;
+  // A list of stocks becomes a delivery by a further column, such as `Received`. It is then a plain table.
+  const hasDelivered = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
+  const shop = hasDelivered ? undefined : detectShopFormat(headings, named);
+  // If the user named a quantity column, the per-location quantity columns are ignored.
+  const stores =
+    named.has("quantity") || (hasDelivered && !isStock) ? [] : findLocationColumns(headings, shop);
+  const meanings = meaningsOf(headings);
+  for (const { place } of stores) meanings[place] = undefined;
+  const optionPlace = shop ? undefined : findBareOptionColumn({ headings, meanings, rows }, named);
+  const namedOption = named.get("options") === "" ? "" : headings[optionPlace ?? -1];
+  const others = new Map(named);
+  if (optionPlace !== undefined) {
+    others.delete("options");
+    meanings[optionPlace] = undefined;
+  }
+  const known = shop && knownColumnIndexes(shop, named);
+  let choice = chooseColumns({ headings, meanings, rows }, others, known);
+  if (typeof choice === "string" && isStock) {
+    // A barcode beside an item number is only a label, which must not name another item.
+    const rest = meanings.map((meaning, i) => (isBarcodeHeading(headings[i] ?? "") ? undefined : meaning));
+    choice = chooseColumns({ headings, meanings: rest, rows }, others, known);
+  }
+  if (typeof choice === "string") return { line, problem: choice, headings: headingsToOffer(headings) };
+  const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
+  const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
+  const restrictions =
+    isDelivery || isStock || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
+  return {
+    ...best,
+    ...choice,
+    titles: above.flat().filter(Boolean),
+    stores,
+    shop,
+    restrictions,
+    namedOption,
+  };
+}
+
+/**
+ * Describes tables of items. A shop platform's export scores 3, and a table with several known columns 2. Category lists
+ * and instructions score less.
+ */
+export const itemTables = (
+  currency: string,
+  named: UserColumnMapping,
+  purpose: TablePurpose = {},
+): TableKind<TableHeader> => ({
+  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, purpose),
+  score: ({ shop, columns, stores }) => (shop === undefined ? Math.min(2, columns.size + stores.length) : 3),
+  severalSheetsProblem: (names) =>
+    `Several sheets may have the items: ${listHeadings(names)}. Choose one, as in --sheet ${JSON.stringify(names[0])}.`,
+});
+
+/**
+ * Recognises a shop platform's format by its headings. If the user chose a different name column, the file is read as a
+ * generic table instead, because variant names are built from the platform's own name column.
+ */
+function detectShopFormat(headings: readonly string[], named: UserColumnMapping): ShopHeader | undefined {
+  const shop = recognizeShop(headings);
+  const [place] = findHeadingIndexes(named.get("name") ?? "", headings);
+  return place === undefined || shop?.format.columns.name?.some((own) => shop.placeOf(own) === place)
+    ? shop
+    : undefined;
+}
+
+function findLocationColumns(
+  headings: readonly string[],
+  shop: ShopHeader | undefined,
+): TableHeader["stores"] {
+  return headings.flatMap((heading, place) => {
+    const name = shop?.format.storeOf?.(heading);
+    const store = name ? { name } : parseLocationHeading(heading);
+    return store === undefined ? [] : [{ ...store, place, heading }];
+  });
+}
+
+function knownColumnIndexes(
+  { format, placeOf }: ShopHeader,
+  named: UserColumnMapping,
+): ReadonlyMap<ItemColumn, readonly number[]> {
+  const known = new Map<ItemColumn, readonly number[]>();
+  for (const [column, headings] of Object.entries(format.columns) as [ItemColumn, readonly string[]][]) {
+    const places = headings.flatMap((heading) => placeOf(heading) ?? []);
+    if (named.has(column) || (places.length === 0 && headings.length > 0)) continue;
+    known.set(column, column === "price" ? places : places.slice(0, 1));
+  }
+  return known;
+}

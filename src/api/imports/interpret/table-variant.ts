@@ -1,0 +1,50 @@
+/**
+ * Identifies product variants in an imported table that is not a shop platform's export. A variant's identity depends
+ * only on its own row: its product, and its option columns such as `Size`.
+ */
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { shortenText } from "../cells/fitted-text.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import type { TableVariant } from "./columns/item-row.ts";
+import { sourceDigest } from "./file-sources.ts";
+import { cleanCellText, possibleNames, toStoredName } from "./item-names.ts";
+
+export const genericTableSystem = "table";
+
+/**
+ * Hashes each option's name and value to short digests. Markets store these digests, so the algorithm must never
+ * change.
+ */
+export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
+  options.map(({ name, value }) => ({
+    name: sourceDigest([name]).slice(0, 4),
+    value: sourceDigest([value]).slice(0, 8),
+  }));
+
+/**
+ * Returns the hashed option names and values (see `optionDigests`) that were stored with an item when it was imported.
+ */
+export const storedOptionDigests = ({ variant }: ItemSource): readonly Pair[] =>
+  Array.from(variant.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
+
+/**
+ * Builds the stored identity and the candidate item names for a variant in an imported table. `given` has the row's
+ * options. `handle` is the row's `Handle` cell, which identifies the product, or "" if the table has no such column.
+ */
+export function buildTableVariant(product: string, given: readonly Pair[], handle: string): TableVariant {
+  const name = toStoredName(product);
+  const options = given.slice(0, requestLimits.optionsPerItem).map((option) => ({
+    name: shortenText(cleanCellText(option.name)),
+    value: shortenText(cleanCellText(option.value)),
+  }));
+  const variant = optionDigests(options)
+    .map((option) => option.name + option.value)
+    .join("");
+  return {
+    name,
+    options,
+    stored: { system: genericTableSystem, handle: sourceDigest([genericTableSystem, name]), variant },
+    ...possibleNames({ id: "", variant: { productId: handle || product, product, options } }, {}),
+  };
+}

@@ -1,0 +1,361 @@
+/**
+ * Detects imported rows that are probably existing items with a corrected title. A row without a known sku or id is
+ * matched by its title, so after a correction it would add its item a second time. New rows are therefore compared with
+ * the existing items that the file omits.
+ *
+ * Similar titles may still be different goods, so the user decides. Every resemblance causes a warning. With
+ * `similar=ask`, a likely correction refuses the file with a question instead.
+ */
+import { setImmediate } from "node:timers/promises";
+import type { SimilarRowMode } from "../../../features/imports/operation.ts";
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { stripIdDecimals } from "../cells/spoiled-codes.ts";
+import type { FileProblem } from "../findings/file-problem.ts";
+import { importLimits } from "../findings/limits.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import type { FileWarning } from "../findings/warning-collector.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
+import type { FindItems, FindSources } from "./source-lookup.ts";
+import { buildSpellingIndex, type FindSimilarTitle, haveDifferentCodes } from "./spelling-index.ts";
+import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts";
+
+const { titlesCompared, rowsPerComparison } = importLimits;
+
+const incompleteComparisonWarning: FileWarning = {
+  warning: `Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
+};
+
+const tooManyTitlesProblem: FileProblem = {
+  problem: `The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say --similar new.`,
+};
+
+/** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
+export interface TitleCorrections {
+  /** Maps the `nameKey` of a title in the file to the title that the market has. */
+  readonly titles: Map<string, string>;
+  /**
+   * The rows that were recognised as existing variants, each with that variant and its corrected options. They are
+   * keyed by line number, because no single cell contains a variant's full name.
+   */
+  readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
+}
+
+/** A row that would add an item, and a similar existing item that the file does not mention. */
+interface SimilarPair {
+  readonly row: ItemFileRow;
+  readonly item: ItemRow;
+  readonly degree: "possible" | "likely" | "certain";
+  readonly titles?: readonly [inFile: string, inMarket: string];
+  /** Whether the row resembles exactly this variant, rather than only the variant's product. */
+  readonly isVariant?: boolean;
+}
+
+/**
+ * Whether the exporting shop system's ids prove that a row and an existing item are different goods. Bazaar 0.4 did not
+ * store all of these ids, so the row's identifiers in the 0.4 format are checked too.
+ */
+function hasOtherSourceId({ source, usesPool }: ItemFileRow, stored: ItemSource | undefined): boolean {
+  if (source === undefined || stored?.system !== source.stored.system) return false;
+  return !(
+    (source.id || usesPool) &&
+    source.former.some(({ variant }) => variant !== "" && variant === stored.variant)
+  );
+}
+
+const similarFlagAdvice = "If both are the same, say --similar same. If it is new, say --similar new.";
+
+function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): FileProblem {
+  const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
+  return {
+    line: row.line,
+    problem: `${quoteCellText(now)} may be ${quoteCellText(before)} with a corrected title, so its units may count twice. ${similarFlagAdvice}`,
+  };
+}
+
+const similarTitleWarning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
+  line: row.line,
+  warning: `${quoteCellText(row.name ?? "")} is added beside ${quoteCellText(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
+});
+
+const spellingAdvice = "Use the market's spelling, or rename the item first.";
+const similarOptionAdvice =
+  "Say --similar same to read both as one, or --similar ask to be asked first (by HTTP, the parameter similar).";
+
+/** A key for a variant. It ignores the order of the options, and treats `42.0` and `42` as equal. */
+const variantKey = (product: string, options: readonly Pair[] = []): string =>
+  [product, ...options.map(({ name, value }) => nameKey(`${name}=${stripIdDecimals(value)}`)).sort()]
+    .map(nameKey)
+    .join("\n");
+
+export class TitleCorrectionDetector {
+  /** The rows that add items, keyed by item name and by product name. Only the first row with each name is kept. */
+  readonly #newRowsByTitle = new Map<string, ItemFileRow>();
+  /** The rows that add items, keyed by `variantKey`. A row without a product is keyed by its name alone. */
+  readonly #newRowsByVariant = new Map<string, ItemFileRow>();
+  /** The rows that add items, keyed by description. The value is `null` if several rows share the description. */
+  readonly #newRowsByDescription = new Map<string, ItemFileRow | null>();
+  /**
+   * The product names in the rows that matched existing items. `#productsInMarket` has the product names of the
+   * market's items. Both are normalised with `nameKey`.
+   */
+  readonly #productsInFile = new Set<string>();
+  readonly #productsInMarket = new Set<string>();
+  readonly #straySpellings = new StraySpellingDetector();
+  readonly #hasNoIds: boolean;
+  readonly #similarRowsMode: SimilarRowMode;
+  /**
+   * Whether the import fails and asks the user when a row is probably an existing item with a corrected title. If
+   * false, such a row only causes a warning.
+   */
+  readonly #refusesLikelyMatches: boolean;
+  /** Whether any of the compared rows or existing items has no sku. */
+  #lacksSku = false;
+  #hasSkippedRows = false;
+  #findSimilarTitle: FindSimilarTitle | undefined;
+  /** The corrections that `check` has accepted. Empty until it has run. */
+  readonly corrections: TitleCorrections = { titles: new Map(), items: new Map() };
+
+  /** `hasNoIds` is true if the file comes from a shop system whose exports have no stable ids. */
+  constructor(hasNoIds: boolean, similar: SimilarRowMode = "warn") {
+    this.#hasNoIds = hasNoIds;
+    this.#similarRowsMode = similar;
+    this.#refusesLikelyMatches = similar === "ask" || similar === "same";
+  }
+
+  /** Records a row that matched an existing item. */
+  recordMatchedRow(row: ItemFileRow, item: ItemRow): void {
+    const { variant, product = variant?.name, title } = row;
+    if (!this.#hasSourceId(row)) this.#straySpellings.add(row, false);
+    if (title && this.#hasNoIds) this.#newRowsByDescription.set(nameKey(title), null);
+    if (product === undefined) return;
+    this.#productsInFile.add(nameKey(product));
+    this.#productsInMarket.add(nameKey(productNameOf(item) ?? item.name));
+  }
+
+  /** Records a row that adds an item. */
+  recordNewRow(row: ItemFileRow): void {
+    const { name = "", sku, product, options } = row;
+    if (!this.#hasSourceId(row)) this.#straySpellings.add(row, true);
+    this.#lacksSku ||= sku === undefined;
+    this.#hasSkippedRows = this.#newRowsByTitle.size >= titlesCompared;
+    if (this.#hasSkippedRows) return;
+    for (const title of [name, product])
+      if (title && !this.#newRowsByTitle.has(title)) this.#newRowsByTitle.set(title, row);
+    if (row.title)
+      this.#newRowsByDescription.set(
+        nameKey(row.title),
+        this.#newRowsByDescription.has(nameKey(row.title)) ? null : row,
+      );
+    if (!product || options?.length) this.#newRowsByVariant.set(variantKey(product ?? name, options), row);
+  }
+
+  /**
+   * Compares the rows that would add items with the existing items that are not in the file, and returns the warnings
+   * and problems. Returns `undefined` if the items could not be read.
+   *
+   * `findSources` looks up the existing items' ids in the shop system that they came from. Without it, rows that have
+   * such an id cause only warnings.
+   */
+  async check(
+    isInFile: (id: number) => boolean,
+    find: FindItems,
+    findSources: FindSources | undefined,
+  ): Promise<readonly (FileWarning | FileProblem)[] | undefined> {
+    if (this.#newRowsByTitle.size === 0) return [];
+    const search = await this.#findSimilarPairs(readOmittedItems(isInFile, find));
+    if (search === undefined) return undefined;
+    const strays = this.#similarRowsMode === "new" ? [] : this.#straySpellings.findStrays();
+    const strayLines = new Set(strays.map(({ line }) => line));
+    const likenesses = search.likenesses.filter(({ row }) => !strayLines.has(row.line));
+    const hasId = ({ row }: SimilarPair): boolean => this.#hasSourceId(row);
+    const ids = likenesses.filter(hasId).map(({ item }) => item.id);
+    const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
+    if (found === undefined) return undefined;
+    const sources = new Map(found.map(({ item, source }) => [item, source]));
+    const isLikely = (one: SimilarPair): boolean =>
+      one.degree !== "possible" &&
+      !(hasId(one) && (!findSources || hasOtherSourceId(one.row, sources.get(one.item.id))));
+    const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<FileWarning | FileProblem>(
+      (all) => {
+        const likely = all.filter(isLikely);
+        if (likely.length === 0)
+          return all.slice(0, 1).map((one) => similarTitleWarning(one, spellingAdvice));
+        const problem = this.#resolveSimilarItems(likely);
+        if (problem === undefined) return [];
+        return this.#refusesLikelyMatches
+          ? problem
+          : likely.slice(0, 1).map((one) => similarTitleWarning(one, similarOptionAdvice));
+      },
+    );
+    for (const stray of strays) doubts.push(this.#resolveStraySpelling(stray));
+    if (search.isComplete || !(this.#refusesLikelyMatches || this.#lacksSku)) return doubts;
+    return [
+      this.#refusesLikelyMatches && this.#lacksSku ? tooManyTitlesProblem : incompleteComparisonWarning,
+      ...doubts,
+    ];
+  }
+
+  #hasSourceId({ source }: ItemFileRow): boolean {
+    return source !== undefined && !this.#hasNoIds;
+  }
+
+  #resolveStraySpelling({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
+    if (this.#similarRowsMode === "same") this.corrections.titles.set(nameKey(stray), usual);
+    const doubt = `The file has both ${quoteCellText(stray)} and ${quoteCellText(usual)}, so units may count twice or escape their sale.`;
+    return this.#refusesLikelyMatches
+      ? { line, problem: `${doubt} ${similarFlagAdvice}` }
+      : { line, warning: `${doubt} ${similarOptionAdvice}` };
+  }
+
+  /**
+   * Decides whether a new row is really one of the existing items that it resembles. Returns a question for the user if
+   * the user has to decide. If the row is accepted as an existing item, records the correction, so that the next pass
+   * over the file matches the row and asks nothing.
+   */
+  #resolveSimilarItems(all: readonly SimilarPair[]): FileProblem | undefined {
+    const certain = all.filter(({ degree }) => degree === "certain");
+    const chosen = certain.length === 1 ? certain : all;
+    const [first] = chosen;
+    if (first === undefined || (chosen !== certain && this.#similarRowsMode === "new")) return undefined;
+    const { row, item } = first;
+    const variant = chosen.find(({ isVariant }) => isVariant);
+    const family = (one: ItemRow): string => productNameOf(one) ?? one.name;
+    const rival = chosen.find(
+      (one) => !isSameName(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
+    );
+    if (rival !== undefined)
+      return {
+        line: row.line,
+        problem: `${quoteCellText(row.name ?? "")} may be ${quoteCellText(item.name)} or ${quoteCellText(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
+      };
+    if (chosen === certain || this.#similarRowsMode === "same") {
+      for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);
+      const product = productNameOf(item);
+      if (product && row.product) this.corrections.titles.set(nameKey(row.product), product);
+      if (variant !== undefined)
+        this.corrections.items.set(row.line, {
+          item: variant.item,
+          options: productNameOf(variant.item) ? row.options : undefined,
+        });
+    }
+    return similarTitleQuestion(variant ?? first);
+  }
+
+  /**
+   * Pairs the file's new rows with similar existing items that are not in the file. Items are read page by page and
+   * only similar ones are kept, because all items together may not fit in memory.
+   */
+  async #findSimilarPairs(
+    pages: ItemPages,
+  ): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
+    const candidates: ItemRow[] = [];
+    const descriptions = new Set<string>();
+    let compared = 0;
+    let hasSkippedItems = false;
+    for await (const page of pages) {
+      if (page === undefined) return undefined;
+      hasSkippedItems = !this.#refusesLikelyMatches && compared >= titlesCompared;
+      if (hasSkippedItems) break;
+      compared += page.length;
+      for (const item of page.filter((one) => !isRetired(one))) {
+        this.#lacksSku ||= item.sku === undefined;
+        this.#productsInMarket.add(nameKey(productNameOf(item) ?? item.name));
+        const description = nameKey(item.title ?? "");
+        if (descriptions.has(description)) this.#newRowsByDescription.delete(description);
+        if (this.#newRowsByDescription.has(description)) descriptions.add(description);
+        if ((await this.#findRowsSimilarTo(item)).length > 0) candidates.push(item);
+      }
+    }
+    // Compare the candidates with the new rows again, now that all items have been read. The likelihood of a match also
+    // depends on the other items' titles and descriptions.
+    const likenesses: SimilarPair[] = [];
+    for (const [i, item] of candidates.entries()) {
+      if (i % rowsPerComparison === 0) await setImmediate();
+      likenesses.push(...(await this.#findRowsSimilarTo(item)));
+    }
+    return { likenesses, isComplete: compared === 0 || !(hasSkippedItems || this.#hasSkippedRows) };
+  }
+
+  async #findRowsSimilarTo(item: ItemRow): Promise<readonly SimilarPair[]> {
+    this.#findSimilarTitle ??= await buildSpellingIndex(this.#newRowsByTitle.keys());
+    const found = [...this.#matchByOptions(item), ...this.#matchByDescription(item)];
+    for (const title of [item.name, productNameOf(item)]) {
+      const similar = title && this.#findSimilarTitle(title);
+      if (similar) found.push(...this.#matchBySpelling(item, title, similar));
+    }
+    return found;
+  }
+
+  /**
+   * Rates how likely it is that a new row is `item` with a corrected spelling: "likely" or "possible". `title` is the
+   * item's name or product name, and `similar` is the row's. Returns an empty list if the row cannot be this item.
+   */
+  #matchBySpelling(item: ItemRow, title: string, similar: string): readonly SimilarPair[] {
+    const row = this.#newRowsByTitle.get(similar);
+    // Different skus rule out a match between two item names. Two product names may still match, because the row may be
+    // a new variant of the product.
+    if (!row || (hasOtherSku(item, row) && (title === item.name || similar === row.name))) return [];
+    const [now, before] = [row.product ?? similar, productNameOf(item) ?? title];
+    const areBothKnown =
+      !isSameName(now, before) &&
+      (this.#productsInMarket.has(nameKey(now)) || this.#productsInFile.has(nameKey(before)));
+    const isLikely = !(areBothKnown || hasOtherSku(item, row) || haveDifferentCodes(title, similar));
+    const isVariant = row.product !== undefined && title === item.name && similar === row.name;
+    return [{ row, item, degree: isLikely ? "likely" : "possible", titles: [similar, title], isVariant }];
+  }
+
+  /**
+   * Finds the new row with the same description and price as the item. It may be that item with a reworded title. For
+   * an ordinary spreadsheet the match is only "possible", because new rows often reuse a description.
+   */
+  #matchByDescription(item: ItemRow): readonly SimilarPair[] {
+    const row = item.title && this.#newRowsByDescription.get(nameKey(item.title));
+    if (
+      !row ||
+      row.product ||
+      productNameOf(item) ||
+      hasOtherSku(item, row) ||
+      row.priceMinor !== item.priceMinor
+    )
+      return [];
+    return [
+      { row, item, degree: this.#hasNoIds ? "likely" : "possible", titles: [row.name ?? "", item.name] },
+    ];
+  }
+
+  /**
+   * Finds the new rows that may be this variant under another name: rows with the same product and options, and rows
+   * without options that have the product's name.
+   */
+  #matchByOptions(item: ItemRow): readonly SimilarPair[] {
+    const product = item.links?.product;
+    const keys = product ? [variantKey(product.name, product.options), variantKey(product.name)] : [];
+    const rows = keys
+      .flatMap((key) => this.#newRowsByVariant.get(key) ?? [])
+      .filter((row) => !hasOtherSku(item, row));
+    return rows.map((row) => {
+      const isNameless =
+        row.product && isSameName(row.name, variantName(row.product, optionsLabel(row.options ?? [])));
+      return { row, item, degree: isNameless && !row.source ? "certain" : "possible", isVariant: true };
+    });
+  }
+}
+
+/** Pages of the market's items. A page is `undefined` if it could not be read. */
+type ItemPages = AsyncIterable<readonly ItemRow[] | undefined>;
+
+async function* readOmittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
+  for (let id = 1; ; ) {
+    const ids: number[] = [];
+    for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);
+    const page = await find({ ids, names: [], skus: [] });
+    if (page?.length !== 0) yield page;
+    // Stop at a page with fewer items than requested. Item ids have no gaps, so it is the last page.
+    if (page === undefined || page.length < ids.length) return;
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Indexes a family of items by their options (size, colour), so that an imported row finds its variant quickly. A
+ * family is all the items that came from spreadsheet rows with the same name, and may have thousands of members.
+ */
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../cells/pair-list.ts";
+
+/**
+ * How a row's options compare with an item's. `other`: they contradict each other. `fewer`: the row has only some of
+ * the item's options. `unclear`: they differ without contradicting each other.
+ */
+type OptionsMatch = "same" | "other" | "fewer" | "unclear";
+
+/** The items whose options do not contradict a row's options, grouped by how closely they match. */
+export type ItemsByOptionsMatch = Readonly<
+  Partial<Record<Exclude<OptionsMatch, "other">, readonly ItemRow[]>>
+>;
+
+const optionValue = (options: readonly Pair[], name: string): string | undefined =>
+  options.find((option) => option.name === name)?.value;
+
+function compareOptions(row: readonly Pair[], item: readonly Pair[]): OptionsMatch {
+  const named = row.map(({ name }) => optionValue(item, name));
+  if (row.some(({ value }, i) => (named[i] ?? value) !== value)) return "other";
+  if (row.length < item.length && !named.includes(undefined)) return "fewer";
+  // If the item has no option of that name, compare by position instead. The column may have been renamed, such as from
+  // `Color` to `Colour`.
+  const isEqual = row.every(({ value }, i) => (named[i] ?? item[i]?.value) === value);
+  return isEqual && row.length === item.length ? "same" : "unclear";
+}
+
+export class ItemFamily {
+  readonly items: ReadonlySet<ItemRow>;
+  readonly #optionsOf: (item: ItemRow) => readonly Pair[];
+  /** The items, indexed by option name and then by option value. */
+  readonly #itemsByOptionValue = new Map<string, ReadonlyMap<string | undefined, readonly ItemRow[]>>();
+
+  constructor(items: readonly ItemRow[], optionsOf: (item: ItemRow) => readonly Pair[]) {
+    this.items = new Set(items);
+    this.#optionsOf = optionsOf;
+  }
+
+  findCompatibleItems(options: readonly Pair[]): ItemsByOptionsMatch {
+    const count = ([equal, lacking]: CompatibleItems): number => equal.length + lacking.length;
+    const [fewest] = options
+      .map((option) => this.#itemsCompatibleWith(option))
+      .sort((a, b) => count(a) - count(b));
+    return Object.groupBy(fewest?.flat() ?? this.items, (item) =>
+      compareOptions(options, this.#optionsOf(item)),
+    );
+  }
+
+  #itemsCompatibleWith({ name, value }: Pair): CompatibleItems {
+    const index =
+      this.#itemsByOptionValue.get(name) ??
+      Map.groupBy(this.items, (item) => optionValue(this.#optionsOf(item), name));
+    this.#itemsByOptionValue.set(name, index);
+    return [index.get(value) ?? [], index.get(undefined) ?? []];
+  }
+}
+
+/** For one option of a row, such as size=M: the items that have the same value, and the items that lack that option. */
+type CompatibleItems = readonly [equal: readonly ItemRow[], lacking: readonly ItemRow[]];

@@ -1,0 +1,379 @@
+/**
+ * Decides which existing item each row of a shop system's export refers to. It tries these, in order:
+ * 1. the row's *source*: its product's handle (identifier) and its variant in that system;
+ * 2. its id;
+ * 3. its sku;
+ * 4. its name, but only against items that have no source in that system.
+ *
+ * Matching by name is put off until all other rows are matched, so that the order of the rows does not matter.
+ */
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { isCorruptedCode } from "../cells/spoiled-codes.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow, RowSource } from "../interpret/columns/item-row.ts";
+import { sourceKey } from "../interpret/file-sources.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import { genericTableSystem } from "../interpret/table-variant.ts";
+import { formerSkuQuestion } from "../plan/item-comparison.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
+import type { CandidateItems } from "./source-lookup.ts";
+import { isSimilarSpelling } from "./spelling-index.ts";
+
+export interface SourceMatch {
+  /** The row with its final name, sku and product. */
+  readonly row: ItemFileRow;
+  /** The existing item that the row refers to, or undefined if the row adds an item. */
+  readonly item: ItemRow | undefined;
+  /** The item's identity in the shop system (handle and variant), if it has to be stored. */
+  readonly source?: ItemSource;
+}
+
+/** The result of matching a row: an item, `undefined` if there is none, or a question for the user. */
+type MatchOutcome = ItemRow | undefined | string;
+
+/** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
+const sameNameRowsMax = 100;
+
+/** Returns the item's stored identity in a shop system, but only if the row comes from the same system. */
+function sourceInSameSystem(
+  item: ItemRow,
+  { stored }: RowSource,
+  { sources }: CandidateItems,
+): ItemSource | undefined {
+  const source = sources.get(item.id);
+  return source?.system === stored.system ? source : undefined;
+}
+
+const findItemBySource = (source: ItemSource, found: CandidateItems): ItemRow | undefined =>
+  found.bySource.get(sourceKey(source));
+
+/**
+ * The items that were imported from the same product of the shop system (the same handle) as `item`, including `item`
+ * itself.
+ */
+function itemsWithSameHandle(item: ItemRow, source: RowSource, found: CandidateItems): readonly ItemRow[] {
+  return found.byHandle.get(sourceInSameSystem(item, source, found)?.handle ?? "") ?? [];
+}
+
+/**
+ * Whether a row plausibly describes this item: it has the same title, or the same price and a similarly spelt title.
+ */
+function hasSameOrCorrectedTitle(
+  { priceMinor }: ItemFileRow,
+  { plain, coded }: RowSource,
+  item: ItemRow,
+): boolean {
+  const isSamePrice = (priceMinor ?? item.priceMinor) === item.priceMinor;
+  const agree = (before: string | undefined, now: string): boolean =>
+    before !== undefined && (isSameName(before, now) || (isSamePrice && isSimilarSpelling(before, now)));
+  return [plain, coded].some(
+    ({ name, product = name }) => agree(item.name, name) || agree(productNameOf(item), product),
+  );
+}
+
+export class SourceMatcher {
+  readonly #file: ItemFile;
+  /**
+   * The line on which each product variant of the shop system first appeared, keyed by `sourceKey`. Used to detect
+   * duplicate rows.
+   */
+  readonly #linesBySource = new Map<string, number>();
+  readonly #matchedIds = new Set<number>();
+  /** The names of the items that this file adds. All names in these sets and maps are normalised with `nameKey`. */
+  readonly #addedNames = new Set<string>();
+  /**
+   * The titles of the rows whose matched item has a different name, for example because a code was appended to make
+   * that name unique.
+   */
+  readonly #sharedNames = new Set<string>();
+  /**
+   * The product name chosen for each handle (a product's identifier in the shop system). `#takenProducts` is the set of
+   * these names.
+   */
+  readonly #productsByHandle = new Map<string, string>();
+  readonly #takenProducts = new Set<string>();
+  /**
+   * Rows that have the same name as an existing item, keyed by that item's id. They are matched after all other rows.
+   * So are `#deferredVariants`, the variants whose product is not matched yet.
+   */
+  readonly #deferredRowsByItem = new Map<number, ItemFileRow[]>();
+  readonly #deferredVariants: ItemFileRow[] = [];
+  readonly #renamedVariants = new Map<number, SourceMatch>();
+  /**
+   * For each imported product whose variants share one stock, the name of the item that holds this stock. The key is
+   * the product's handle (its identifier in the shop system).
+   */
+  readonly #sharedStockItemByHandle = new Map<string, string>();
+  #mayDefer = true;
+
+  constructor(file: ItemFile) {
+    this.#file = file;
+  }
+
+  /**
+   * Matches a row to an item. If the match is ambiguous, returns a question for the user. Returns `undefined` if the
+   * row is put aside until all other rows are matched (see `takeDeferred`).
+   */
+  match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | string | undefined {
+    const key = sourceKey(source.stored);
+    const first = this.#linesBySource.get(key) ?? row.line;
+    if (first !== row.line)
+      return `Line ${first} is about the same item. Merge them into one row, with all of the item's units.`;
+    this.#linesBySource.set(key, first);
+    const siblings = found.byHandle.get(source.stored.handle) ?? [];
+    const known = findItemBySource(source.stored, found);
+    const [former] = source.former.flatMap((one) => findItemBySource(one, found) ?? []);
+    const identified = known ?? former ?? this.#matchById(row, source, found);
+    let item =
+      identified ??
+      this.#matchBySku(row, source, found) ??
+      this.#findUnmatchedItemNamed(source.coded.name, source, found);
+    if (item === undefined && this.#mayDefer && this.#tryDefer(row, source, found)) return undefined;
+    const pool = row.usesPool && this.#sharedStockItemByHandle.get(source.stored.handle);
+    if (row.usesPool && pool === undefined && this.#mayDefer) return void this.#deferredVariants.push(row);
+    item ??=
+      this.#matchByName(row, source, found) ??
+      this.#findUnmatchedItemNamed(row.otherName ?? "", source, found) ??
+      this.#possibleDuplicateQuestion(row, siblings, found);
+    if (typeof item === "string") return item;
+    const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
+    if (byId && !sourceInSameSystem(byId, source, found)) return formerSkuQuestion(byId);
+    // If a product's id is numeric, its stored handle includes its title. So after a change of title, look up the
+    // product's other variants under the old handle.
+    const retitled = item && item === identified && !known ? itemsWithSameHandle(item, source, found) : [];
+    const product =
+      row.product &&
+      (this.#productsByHandle.get(source.stored.handle) ??
+        this.#chooseProductName(row.line, source, item ? [item, ...siblings, ...retitled] : siblings, found));
+    const name = item?.name ?? (row.name && this.#chooseItemName(row, source, product, found));
+    if (row.isPool && name) this.#sharedStockItemByHandle.set(source.stored.handle, name);
+    if (item !== undefined) this.#matchedIds.add(item.id);
+    if (item !== undefined && row.name !== undefined && !isSameName(name, source.plain.name)) {
+      this.#sharedNames.add(nameKey(source.plain.name));
+      if (!isSameName(name, source.coded.name) && !isSameName(name, row.coded?.name))
+        this.#file.notes.add(
+          row.line,
+          "The row matches an existing item that has a different name. That item is updated, but not renamed.",
+        );
+    }
+    const system = item && found.sources.get(item.id)?.system;
+    const isForeign = ![undefined, genericTableSystem, source.stored.system].includes(system);
+    // Do not overwrite the item's stored source if it already matches this row, or belongs to another shop system. Also
+    // keep it if the file lists a variant without its product's row, because the product's handle is then missing.
+    const keepsSource = known || isForeign || (identified && !row.product && productNameOf(item));
+    return {
+      row: {
+        ...this.#withoutTakenSku(row, item, found),
+        ...(name && { name }),
+        ...(product && { product }),
+        ...(pool && { uses: [{ name: pool, value: "1" }] }),
+      },
+      item,
+      ...(!keepsSource && { source: source.stored }),
+    };
+  }
+
+  /**
+   * Returns the rows whose matching was postponed. Call this after the file's last row, and pass each returned row to
+   * `match` again.
+   */
+  takeDeferred(): readonly ItemFileRow[] {
+    this.#mayDefer = false;
+    const rows = [...this.#deferredRowsByItem.values(), this.#deferredVariants].flat();
+    return [...rows.filter((row) => row.isPool), ...rows.filter((row) => !row.isPool)];
+  }
+
+  /**
+   * Returns edits for the variants that are missing from the file, but whose product the file renames. A new title
+   * applies to all of a product's variants.
+   */
+  editsOfOmittedVariants(): readonly SourceMatch[] {
+    return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
+  }
+
+  /**
+   * Finds an item that was imported earlier with the same id as this row, but with another title. The id may come from
+   * another shop, so a doubtful match returns a question for the user.
+   */
+  #matchById(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
+    const { id, plain } = source;
+    if (id === undefined) return undefined;
+    const items = (found.byVariant.get(id.variant) ?? []).filter((item) => {
+      const before = sourceInSameSystem(item, source, found);
+      return before && !this.#file.sources?.has(before) && (id.isUnique || !hasOtherSku(item, row));
+    });
+    if (id.isUnique) return items[0];
+    if (row.sku !== undefined && found.items.withSku(row.sku))
+      return items.find(({ sku }) => sku === row.sku);
+    const [similar, other] = items.filter((item) => hasSameOrCorrectedTitle(row, source, item));
+    if (similar !== undefined && other === undefined) return similar;
+    const item = similar ?? items.find((one) => !isRetired(one));
+    return (
+      item &&
+      `The row has the id of ${quoteCellText(item.name)}, but another title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(plain.name)} first. If it is from another shop, give both different skus.`
+    );
+  }
+
+  #matchBySku(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
+    const { sku } = row;
+    if (sku === undefined || isCorruptedCode(sku) || this.#file.sources?.isSkuShared(sku)) return undefined;
+    const item = found.items.withSku(sku);
+    const before = item && sourceInSameSystem(item, source, found);
+    if (item === undefined || before === undefined) return item;
+    if (this.#file.sources?.has(before)) return undefined;
+    const { plain, stored, handle } = source;
+    const keepsTitle = isSameName(item.name, plain.name) || isSameName(productNameOf(item), plain.product);
+    if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
+    if (this.#file.shop?.hasNoIds && hasSameOrCorrectedTitle(row, source, item)) return item;
+    return `The sku ${quoteCellText(sku)} belongs to ${quoteCellText(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoteCellText(plain.name)} first. Otherwise change or empty the row's sku.`;
+  }
+
+  #findUnmatchedItemNamed(name: string, source: RowSource, found: CandidateItems): ItemRow | undefined {
+    const item = found.items.withName(name);
+    if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
+    const before = sourceInSameSystem(item, source, found);
+    if (before === undefined) return item;
+    // The file's format has no ids. This item has the row's name, but was imported under another product handle. So the
+    // product was renamed in both the shop system and the market.
+    if (this.#file.shop?.hasNoIds && before.handle !== source.stored.handle)
+      return this.#file.sources?.has(before) ? undefined : item;
+    // The item was imported before under another identity. It may still be the same variant: the shop system may have
+    // given it a new id, or exported it without its product.
+    const isRelated = before.handle === source.stored.handle || before.variant === source.stored.variant;
+    return source.handle === undefined && isRelated && !this.#file.sources?.has(before) ? item : undefined;
+  }
+
+  #tryDefer(row: ItemFileRow, source: RowSource, found: CandidateItems): boolean {
+    const { name, product } = source.plain;
+    const item = this.#findUnmatchedItemNamed(name, source, found);
+    const variants = product === undefined ? [] : found.byProduct.get(nameKey(product));
+    if (item !== undefined) {
+      const claims = this.#deferredRowsByItem.get(item.id) ?? [];
+      claims.push(row);
+      this.#deferredRowsByItem.set(item.id, claims);
+    } else if (variants?.some((variant) => !sourceInSameSystem(variant, source, found)))
+      this.#deferredVariants.push(row);
+    else return false;
+    return true;
+  }
+
+  /**
+   * Matches a row to the item with its name. If several rows have that name, or the handle (such as `mug-2`) suggests a
+   * second product with the same title, the price must agree too.
+   */
+  #matchByName(row: ItemFileRow, source: RowSource, found: CandidateItems): MatchOutcome {
+    const { plain, coded, handle = "" } = source;
+    const item = this.#findUnmatchedItemNamed(plain.name, source, found);
+    if (item === undefined) return undefined;
+    const claims = this.#deferredRowsByItem.get(item.id) ?? [row];
+    const suffix = /-(\d{1,2}|copy)$/.exec(handle)?.[1];
+    const isCopy = suffix !== undefined && !nameKey(plain.product ?? plain.name).includes(suffix);
+    if (claims.length === 1 && (!isCopy || this.#sharedNames.has(nameKey(plain.name)))) return item;
+    const [only, other] =
+      claims.length > sameNameRowsMax
+        ? []
+        : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
+    if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
+    return `The row may be about ${quoteCellText(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(coded.name)}. If no row is, give the item any other name.`;
+  }
+
+  /**
+   * Returns a question for the user if a new row may duplicate an existing variant that the file omits. A variant whose
+   * option was renamed looks like a new one, and its units would count twice.
+   */
+  #possibleDuplicateQuestion(
+    row: ItemFileRow,
+    siblings: readonly ItemRow[],
+    found: CandidateItems,
+  ): string | undefined {
+    if (row.priceMinor === undefined) return undefined;
+    const whole =
+      row.product === undefined
+        ? siblings.find((item) => productNameOf(item) && !isRetired(item) && !this.#isInFile(item, found))
+        : undefined;
+    if (whole !== undefined)
+      return `The row is a product, and the file lacks its variant ${quoteCellText(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
+    if (row.source?.handle === undefined) return undefined;
+    const missing = siblings.find(
+      (item) => !this.#isInFile(item, found) && !isRetired(item) && !(item.sku && row.sku),
+    );
+    return (
+      missing &&
+      `The row may be a new variant, or ${quoteCellText(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
+    );
+  }
+
+  #isInFile(item: ItemRow, found: CandidateItems): boolean {
+    const source = found.sources.get(item.id);
+    return source !== undefined && this.#file.sources?.has(source) === true;
+  }
+
+  /**
+   * Chooses the name of the product for a handle, which is a product's identifier in the shop system. Two handles never
+   * get the same name, because their items would then share purchase limits and a sale.
+   */
+  #chooseProductName(
+    line: number,
+    source: RowSource,
+    variants: readonly ItemRow[],
+    found: CandidateItems,
+  ): string {
+    const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
+    const current = variants.map(productNameOf).find((name) => name !== undefined);
+    const isOfOther =
+      !isSameName(current, plain) &&
+      found.byProduct
+        .get(nameKey(plain))
+        ?.some((item) => !variants.includes(item) && sourceInSameSystem(item, source, found));
+    const isCoded =
+      isOfOther || this.#takenProducts.has(nameKey(plain)) || found.byProduct.has(nameKey(coded));
+    const product = isCoded ? coded : plain;
+    this.#productsByHandle.set(source.stored.handle, product);
+    this.#takenProducts.add(nameKey(product));
+    if (current !== undefined && !isSameName(current, product))
+      for (const item of variants.filter((one) => productNameOf(one) === current)) {
+        const before = sourceInSameSystem(item, source, found);
+        const moved = before && { ...before, handle: source.stored.handle };
+        const isFree = moved && !findItemBySource(moved, found);
+        this.#renamedVariants.set(item.id, {
+          row: { line, product },
+          item,
+          ...(isFree && { source: moved }),
+        });
+      }
+    return product;
+  }
+
+  #chooseItemName(
+    row: ItemFileRow,
+    { plain, coded }: RowSource,
+    product: string | undefined,
+    found: CandidateItems,
+  ): string {
+    const isFree = (name: string): boolean =>
+      !found.items.withName(name) && !this.#addedNames.has(nameKey(name));
+    const mayBePlain =
+      !/^\d+$/.test(plain.name) &&
+      (product && row.coded?.product ? product === plain.product : isSameName(row.name, plain.name));
+    const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
+    const name = names.find(isFree) ?? coded.name;
+    if (name !== plain.name && name !== row.name)
+      this.#file.notes.add(row.line, "Another item has this name, so a code is added to it.");
+    this.#addedNames.add(nameKey(name));
+    return name;
+  }
+
+  /**
+   * Removes the row's sku if another item already has it. Shop systems allow one sku for several items, but Bazaar does
+   * not.
+   */
+  #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: CandidateItems): ItemFileRow {
+    const { sku, ...others } = row;
+    if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
+    this.#file.notes.add(row.line, "Another item has this sku, so this item gets none.");
+    return others;
+  }
+}

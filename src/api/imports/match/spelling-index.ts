@@ -1,0 +1,110 @@
+/**
+ * Finds titles that differ from a given one only in spelling. It uses the sorted neighbourhood method: titles are sorted by
+ * their beginnings and by their endings, and only the nearest ones in each order are compared.
+ */
+import { setImmediate } from "node:timers/promises";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
+import { importLimits } from "../findings/limits.ts";
+import { isSameName } from "./item-likeness.ts";
+
+/**
+ * To find similar titles, all titles are sorted in two ways. In each sorted list, a title is compared with this many
+ * neighbours on each side.
+ */
+const neighboursCompared = 4;
+
+/**
+ * Whether a word is a number, a clothing size or at most three letters long. In such a word, one different character
+ * usually means a different item rather than a typo.
+ */
+const isCodeLikeWord = (word: string): boolean => word.length < 4 || /^\d|^x+[sl]$/.test(word);
+
+/** Splits a title into words and numbers, without case, accents and punctuation. */
+const splitIntoWords = (title: string): readonly string[] =>
+  title
+    .normalize("NFKD")
+    .replace(/[\u0300-\u036f]/g, "")
+    .toLowerCase()
+    .match(/\d+|[\p{L}\p{M}\p{So}]+/gu) ?? [];
+
+/** Whether one letter was added, removed or replaced, or two adjacent letters were swapped. */
+function isTypo(a: string, b: string): boolean {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  const endsAlike = (i: number, k: number): boolean => a.slice(at + i) === b.slice(at + k);
+  if (a[at] === b[at + 1] && a[at + 1] === b[at] && endsAlike(2, 2)) return true;
+  return !(isCodeLikeWord(a) && isCodeLikeWord(b)) && (endsAlike(1, 1) || endsAlike(1, 0) || endsAlike(0, 1));
+}
+
+interface Spelling {
+  readonly title: string;
+  readonly words: readonly string[];
+  readonly numbers: string;
+  readonly forward: string;
+  readonly backward: string;
+}
+
+function analyzeSpelling(title: string): Spelling {
+  const words = splitIntoWords(title);
+  const numbers = `${words.filter((word) => /^\d/.test(word)).join()} `;
+  const letters = words.join("");
+  return {
+    title,
+    words,
+    numbers,
+    forward: numbers + letters,
+    backward: numbers + [...letters].reverse().join(""),
+  };
+}
+
+function isRespelling(a: Spelling, b: Spelling): boolean {
+  if (a.forward === b.forward) return !isSameName(a.title, b.title);
+  if (a.numbers !== b.numbers || a.words.length !== b.words.length) return false;
+  return a.words.every((word, i) => word === b.words[i] || isTypo(word, b.words[i] ?? ""));
+}
+
+/** Whether one title may be a correction of the other's spelling. */
+export const isSimilarSpelling = (a: string, b: string): boolean =>
+  isRespelling(analyzeSpelling(a), analyzeSpelling(b));
+
+/**
+ * Matches text in which a one-character difference means different goods: `AB` versus `BA`, `VII` versus `VIII`, `A+`
+ * versus `A`, and ideographs.
+ */
+const distinguishingCodePattern =
+  /(?<!\p{L})(?:\p{Lu}{2}|[IVX]{2,})(?!\p{L})|[+#\p{Script=Han}\p{Script=Hangul}]/gu;
+
+const findDistinguishingCodes = (title: string): string =>
+  `${title.normalize("NFKC").toUpperCase().match(distinguishingCodePattern)}`;
+
+/**
+ * Whether two similar titles differ in a code such as "AB", "VII" or "A+", which suggests different goods and not a
+ * typo.
+ */
+export const haveDifferentCodes = (a: string, b: string): boolean =>
+  splitIntoWords(a).length === splitIntoWords(b).length &&
+  findDistinguishingCodes(a) !== findDistinguishingCodes(b);
+
+/** Finds a differently spelt version of a title, never the title itself. */
+export type FindSimilarTitle = (title: string) => string | undefined;
+
+/** Indexes distinct titles, and yields to the event loop meanwhile. */
+export async function buildSpellingIndex(titles: Iterable<string>): Promise<FindSimilarTitle> {
+  const spellings: Spelling[] = [];
+  for (const title of titles) {
+    spellings.push(analyzeSpelling(title));
+    if (spellings.length % importLimits.rowsPerComparison === 0) await setImmediate();
+  }
+  const orders = (["forward", "backward"] as const).map(
+    (key) => [key, spellings.toSorted((a, b) => (a[key] < b[key] ? -1 : 1))] as const,
+  );
+  return (title) => {
+    const wanted = analyzeSpelling(title);
+    return orders
+      .flatMap(([key, sorted]) => {
+        const at = firstIndexWhere(0, sorted.length, (i) => (sorted[i]?.[key] ?? "") >= wanted[key]);
+        return sorted.slice(Math.max(0, at - neighboursCompared), at + neighboursCompared);
+      })
+      .find((spelling) => isRespelling(wanted, spelling))?.title;
+  };
+}

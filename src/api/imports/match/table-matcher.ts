@@ -1,0 +1,219 @@
+/**
+ * Decides which existing item a row of an ordinary spreadsheet refers to, if the sheet has option columns such as
+ * `Size`. The row is matched by its sku, or else by its name and options together. The other rows of the file affect
+ * only what a new item is called.
+ *
+ * A row whose name no other row shares becomes an item without a product. Such an item cannot have options. So the
+ * row's options are stored in the item's import record (`ItemSource`), where later imports can match them.
+ */
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow, TableVariant } from "../interpret/columns/item-row.ts";
+import { sourceKey } from "../interpret/file-sources.ts";
+import { appendCodeToName } from "../interpret/item-names.ts";
+import { genericTableSystem, optionDigests, storedOptionDigests } from "../interpret/table-variant.ts";
+import { ItemFamily, type ItemsByOptionsMatch } from "./item-family.ts";
+import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
+import type { CandidateItems } from "./source-lookup.ts";
+
+export interface TableMatch {
+  /** The row, with the name of its matched item if there is one. */
+  readonly row: ItemFileRow;
+  /**
+   * A record of the row's name and options. It is stored with the item, so that later imports can recognise the item.
+   */
+  readonly source?: ItemSource | undefined;
+  /** The existing items that this new row may duplicate. An item is ruled out if another row of the file matches it. */
+  readonly rivals?: readonly ItemRow[];
+  /** A warning to show only if the row changes something. */
+  readonly note?: string | undefined;
+}
+
+interface VariantSearch {
+  readonly row: ItemFileRow;
+  readonly variant: TableVariant;
+  readonly found: CandidateItems;
+  /**
+   * The item name and the product name that the row would get as a variant. `variants` lists that product's existing
+   * variants.
+   */
+  readonly names: TableVariant["plain"];
+  readonly variants: readonly ItemRow[];
+  /**
+   * The existing items that may be the same article as the row: the product's variants, and items without a product
+   * that were imported from rows with the same name.
+   */
+  readonly family: ReadonlySet<ItemRow>;
+  readonly relatives: ItemsByOptionsMatch;
+}
+
+const unknownOptionsNote =
+  "The row is applied to the item of its name, whose size or other options were not known. If it is another variant, give it another name.";
+
+const otherOptionsNote =
+  "The row is applied to the item of its sku, whose size or other options differ. If it is another variant, give it another sku.";
+
+export class TableMatcher {
+  readonly #matchedIds = new Set<number>();
+  readonly #addedSources = new Set<string>();
+  readonly #optionsByItem = new WeakMap<ItemRow, readonly Pair[]>();
+  readonly #families = new WeakMap<CandidateItems, Map<string, ItemFamily>>();
+
+  /**
+   * Matches a row to an item. If the match is ambiguous, returns a question for the user. Returns `undefined` if the
+   * row describes a whole product and not one of its variants.
+   */
+  match(row: ItemFileRow, variant: TableVariant, found: CandidateItems): TableMatch | string | undefined {
+    const search = this.#prepareSearch(row, variant, found);
+    const { variants, relatives, names } = search;
+    const bySku = row.sku === undefined ? undefined : found.items.withSku(row.sku);
+    const item = bySku ?? this.#matchByOptions(search) ?? findByName(search);
+    if (variant.beside?.isProduct && !(item && variants.length > 0 && !variants.includes(item)))
+      return undefined;
+    if (item === undefined) return this.#planNewItem(search);
+    if (row.isPool && variants.length > 0 && !isRetired(item))
+      return `The row is ambiguous: it may describe the item ${quoteCellText(item.name)}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
+    this.#matchedIds.add(item.id);
+    // An earlier import may have ignored the options column, and appended the sku to the item's name instead. Such an
+    // item keeps its name, and is not added to the product.
+    if (
+      bySku &&
+      !productNameOf(item) &&
+      !search.family.has(item) &&
+      isSameName(item.name, appendCodeToName(variant.name, row.sku ?? ""))
+    ) {
+      const { product: _product, options: _options, ...others } = row;
+      return { row: { ...others, name: item.name } };
+    }
+    const isRelative = search.family.has(item);
+    const isKnown =
+      isRelative || [variant.name, names.name, row.coded?.name].some((name) => isSameName(name, item.name));
+    const { same = [], fewer = [], unclear = [] } = relatives;
+    const isAtOdds = bySku !== undefined && ![same, fewer, unclear].some((some) => some.includes(item));
+    const [other] = variant.options.length > 0 || !isKnown ? [...same, ...fewer] : [];
+    if (isAtOdds && other !== undefined)
+      return `The sku ${quoteCellText(row.sku ?? "")} belongs to ${quoteCellText(item.name)}, but the row's name and options mean ${quoteCellText(other.name)}. Correct the row, or empty its sku.`;
+    const product = row.product && ((isRelative && productNameOf(item)) || productNameForRow(search));
+    // A row that lists only some of the item's options must not remove its other options.
+    const hasFewer = relatives.fewer?.includes(item);
+    const options = hasFewer ? item.links?.product?.options : undefined;
+    const system = found.sources.get(item.id)?.system ?? genericTableSystem;
+    const needsSource =
+      isKnown && !hasFewer && !product && !productNameOf(item) && system === genericTableSystem;
+    const isGuess =
+      !bySku && !isRelative && variant.options.length > 0 && isSameName(item.name, variant.name);
+    return {
+      row: {
+        ...row,
+        ...(isKnown && { name: item.name }),
+        ...(product && { product, ...(options && { options }) }),
+      },
+      source: needsSource ? this.#reserveSource(search) : undefined,
+      note: isGuess ? unknownOptionsNote : isAtOdds && isRelative ? otherOptionsNote : undefined,
+    };
+  }
+
+  #prepareSearch(row: ItemFileRow, variant: TableVariant, found: CandidateItems): VariantSearch {
+    const { plain, coded, stored } = variant;
+    const variantsOf = ({ product }: typeof plain) =>
+      (product && found.byProduct.get(nameKey(product))) || [];
+    const names = variantsOf(coded).length > 0 ? coded : plain;
+    const variants = variantsOf(names);
+    const singles = (names === plain && found.byHandle.get(stored.handle)) || [];
+    const families = this.#families.get(found) ?? new Map<string, ItemFamily>();
+    const key = `${stored.handle} ${names.product}`;
+    const family =
+      families.get(key) ??
+      new ItemFamily([...variants, ...singles], (item) => this.#itemOptions(item, found));
+    this.#families.set(found, families.set(key, family));
+    const relatives = family.findCompatibleItems(storedOptionDigests(stored));
+    return { row, variant, found, names, variants, family: family.items, relatives };
+  }
+
+  #itemOptions(item: ItemRow, { sources }: CandidateItems): readonly Pair[] {
+    const [source, given = []] = [sources.get(item.id), item.links?.product?.options];
+    const options =
+      this.#optionsByItem.get(item) ??
+      (given.length === 0 && source?.system === genericTableSystem
+        ? storedOptionDigests(source)
+        : optionDigests(given));
+    this.#optionsByItem.set(item, options);
+    return options;
+  }
+
+  #matchByOptions({
+    row,
+    variant,
+    found,
+    names,
+    relatives: { same = [], fewer = [] },
+  }: VariantSearch): ItemRow | undefined {
+    const coded = row.coded && found.items.withName(row.coded.name);
+    if (coded !== undefined) return coded;
+    // Several rows have this name and these options, so a code was appended to this row's name to make it unique.
+    if (![variant.name, variant.plain.name].some((name) => isSameName(name, row.name)))
+      return same.find((item) => row.coded && !this.#matchedIds.has(item.id) && !hasOtherSku(item, row));
+    // Prefer items with the same options as the row. A row without a price can only update an item, so it may also
+    // match while listing only some of the item's options.
+    const [item, other] = same.length === 0 && row.priceMinor === undefined ? fewer : same;
+    return other === undefined ? item : same.find(({ name }) => isSameName(name, names.name));
+  }
+
+  #planNewItem(search: VariantSearch): TableMatch | string {
+    const { row, variant, found, names, variants, family, relatives } = search;
+    const { options, beside } = variant;
+    const { same = [], fewer = [], unclear = [] } = relatives;
+    const base = found.items.withName(variant.name);
+    const rivals = [...same, ...fewer, ...unclear].filter((item) => !hasOtherSku(item, row));
+    const joins = options.length > 0 && !row.product && family.size > 0 && same.length === 0;
+    if (base && !family.has(base) && (row.product || joins || base.sku === undefined)) rivals.push(base);
+    if (joins) {
+      const note = "The market has this name with other options, so the row is added as another variant.";
+      return { row: { ...row, ...names, options }, rivals, note };
+    }
+    if (row.product) return { row: names === variant.coded ? { ...row, ...names } : row, rivals };
+    const isTaken = found.items.withName(row.name ?? "") !== undefined;
+    const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
+    if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
+      return `The market has ${quoteCellText(variant.name)} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+    return {
+      row: isTaken ? { ...row, name: appendCodeToName(variant.name, row.sku ?? "") } : row,
+      source: isSameName(row.name, variant.name) ? this.#reserveSource(search) : undefined,
+      rivals,
+      note:
+        beside &&
+        "The row has no options, and is added as an item beside the variants of its name. If it only sums them up, delete it.",
+    };
+  }
+
+  /**
+   * Returns the record by which later imports will recognise the row's item, and marks it as used. Returns `undefined`
+   * if another item already has the same record.
+   */
+  #reserveSource({ variant: { stored }, found }: VariantSearch): ItemSource | undefined {
+    const isStored = found.byHandle
+      .get(stored.handle)
+      ?.some(({ id }) => found.sources.get(id)?.variant === stored.variant);
+    if (isStored || this.#addedSources.has(sourceKey(stored))) return undefined;
+    this.#addedSources.add(sourceKey(stored));
+    return stored;
+  }
+}
+
+const productNameForRow = ({ row, variant, names }: VariantSearch): string | undefined =>
+  names === variant.coded ? names.product : row.product;
+
+/**
+ * Finds a row's item by name. This catches items whose options were never stored, or whose product has been renamed.
+ */
+function findByName({ row, variant, found, names, family }: VariantSearch): ItemRow | undefined {
+  if (!isSameName(row.name, variant.name))
+    return found.items.withName(names === variant.coded ? names.name : (row.name ?? ""));
+  const item =
+    found.items.withName(names.name) ?? (family.size === 0 ? found.items.withName(variant.name) : undefined);
+  return item && !family.has(item) ? item : undefined;
+}

@@ -1,0 +1,117 @@
+/** Adds up the rows of a delivery: what the file lists, which identifies it, and what each item receives. */
+import { setImmediate } from "node:timers/promises";
+import type { AddedDelivery, StockDelivery } from "../../../features/imports/deliveries.ts";
+import { equalHash, HashSum, hash128 } from "../../../lib/hash128.ts";
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
+import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import { visitRecords } from "../read/data-records.ts";
+import type { ItemDifference } from "./item-comparison.ts";
+import { rowQuantities, toStockChange } from "./stock-comparison.ts";
+
+const deliveredQuantities = (row: ItemFileRow) => rowQuantities(row).filter(({ quantity }) => quantity > 0);
+
+/** A name that is typed again may differ in letter case and white space. The result is stored, and must not change. */
+export const foldDeliveryName = (name: string): string =>
+  name.normalize("NFKC").toLowerCase().trim().replace(/\s+/g, " ");
+
+/** Whether a file lists the same units as a delivery that was added. This uses up the file's rows. */
+export async function repeatsDelivery(file: ItemFile, earlier: AddedDelivery): Promise<boolean> {
+  const tally = new DeliveryTally(earlier.name, earlier, true);
+  let isReadable = true;
+  await visitRecords(file.rows(), setImmediate, (row) => {
+    if ("problem" in row) isReadable = false;
+    else if (!("isSkipped" in row)) tally.list(row);
+  });
+  return isReadable && !tally.differs;
+}
+
+export class DeliveryTally {
+  /** The delivery that the market already has under this name. */
+  readonly earlier: AddedDelivery | undefined;
+  /** The units of all rows, including skipped ones. */
+  listedUnits = 0;
+  readonly #name: string;
+  readonly #hasLocation: boolean;
+  readonly #listed = new Map<string, number>();
+  readonly #digest = new HashSum();
+  readonly #received = new Map<number, { line: number; item: ItemRow; units: Map<string, number> }>();
+  #receivedUnits = 0;
+
+  /** `hasLocation`: whether the user has said where the rows without a location arrive. */
+  constructor(name: string, earlier: AddedDelivery | undefined, hasLocation: boolean) {
+    this.#name = name;
+    this.earlier = earlier;
+    this.#hasLocation = hasLocation;
+  }
+
+  /**
+   * Adds a row to the digest, and returns whether it lists any units. The digest depends neither on the market's items,
+   * nor on how the file was sorted and saved. It is stored, so its computation must never change.
+   */
+  list(row: ItemFileRow): boolean {
+    // Spreadsheets drop the leading zeros of a numeric code.
+    const sku = row.sku?.replace(/^0+(?=\d+$)/, "");
+    const item =
+      sku ?? [row.name ?? "", optionsLabel(row.variant?.options ?? row.options ?? [])].map(nameKey);
+    const quantities = deliveredQuantities(row);
+    for (const { location, quantity } of quantities) {
+      const key = JSON.stringify([item, nameKey(location)]);
+      const before = this.#listed.get(key) ?? 0;
+      if (before > 0) this.#digest.subtract(hash128(Buffer.from(key + before)));
+      this.#digest.add(hash128(Buffer.from(key + (before + quantity))));
+      this.#listed.set(key, before + quantity);
+      this.listedUnits += quantity;
+    }
+    return quantities.length > 0;
+  }
+
+  /** Gives a row's units to its item, or returns an error message. The locations must be spelt as in the market. */
+  receive(row: ItemFileRow, item: ItemRow): string | undefined {
+    if (item.links?.hasNoStock)
+      return `${quoteCellText(item.name)} has no stock of its own. List the items that it uses instead.`;
+    const other = item.places?.find(({ location, isAside }) => location !== defaultLocation && !isAside);
+    if (other && row.quantity && !row.namesDefault && !this.#hasLocation)
+      return `${quoteCellText(item.name)} is stocked at ${quoteCellText(other.location)}, and the row names no location. Say where its units arrived, as in --location ${quoteForShell(other.location)}.`;
+    const entry = this.#received.get(item.id) ?? { line: row.line, item, units: new Map<string, number>() };
+    this.#received.set(item.id, entry);
+    for (const { location, quantity } of deliveredQuantities(row)) {
+      entry.units.set(location, (entry.units.get(location) ?? 0) + quantity);
+      this.#receivedUnits += quantity;
+    }
+    return undefined;
+  }
+
+  /** Yields one change for each item, so that the market checks the sum of its rows against the largest stock. */
+  *changes(): Iterable<{ readonly line: number; readonly change: ItemDifference }> {
+    for (const { line, item, units } of this.#received.values()) {
+      const edit = toStockChange(
+        Array.from(units, ([location, delta]) => ({
+          location,
+          delta,
+          supplied: stockAt(item, location).supplied,
+        })),
+      );
+      yield { line, change: { kind: "changed", item, edit, links: {}, keptStock: false } };
+    }
+  }
+
+  get record(): StockDelivery {
+    const name = this.#name;
+    return {
+      foldedName: foldDeliveryName(name),
+      name,
+      contents: this.#digest.value(),
+      units: this.#receivedUnits,
+    };
+  }
+
+  /** Whether the name was used for other contents. Valid after all rows are listed. */
+  get differs(): boolean {
+    return this.earlier !== undefined && !equalHash(this.earlier.contents, this.record.contents);
+  }
+}

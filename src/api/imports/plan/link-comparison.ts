@@ -1,0 +1,133 @@
+/**
+ * Finds how an imported row changes an item's *links*: the product that it belongs to, and the items whose stock it
+ * uses.
+ */
+
+import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/items/item-links.ts";
+import type { ItemTerms } from "../../../market/items/item-terms.ts";
+import { productTermNames, type TermName, termKindOf } from "../../../market/items/term-declarations.ts";
+import { newNameProblem, newTextProblem, textProblem } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
+import { findColumnByName } from "../interpret/columns/heading-meaning.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
+import { changedTerms, saleDatesProblem } from "./item-terms.ts";
+
+export interface NamedComponent {
+  readonly name: string;
+  readonly units: number;
+}
+
+export interface LinksChange {
+  /** The product that the item becomes a variant of. `null` removes the item from its product. */
+  readonly product?: ProductRequest | null;
+  /** The components whose stock the item uses. An empty list removes all of them. */
+  readonly uses?: readonly NamedComponent[];
+}
+
+const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
+
+/**
+ * Returns how the row changes the item's `current` product and uses, or an error message. `columns` lists the file's
+ * columns.
+ */
+export function changedLinks(
+  row: ItemFileRow,
+  current: ItemLinks | undefined,
+  columns: ReadonlySet<string>,
+): LinksChange | string {
+  const { exported } = row;
+  const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
+    // An empty cell normally means "no change". Only in a row from Bazaar's own export does it remove the item's
+    // product or components.
+    if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
+    if (exported?.had(column, cell)) return false;
+    const before = formatLinkCell(column, current);
+    if (cell === undefined || before === undefined) return cell !== before;
+    const form = column === "options" ? comparableText : nameKey;
+    return form(cell) !== form(before) && !mayBeConvertedFrom(cell, before);
+  };
+  const uses = isEdited("uses", formatPairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
+  if (typeof uses === "string") return uses;
+  const product = changedProduct(row, current, isEdited);
+  if (typeof product === "string") return product;
+  return { ...(product !== undefined && { product }), ...(uses !== undefined && { uses }) };
+}
+
+function changedProduct(
+  row: ItemFileRow,
+  current: ItemLinks | undefined,
+  isEdited: (column: LinkColumn, cell: string | undefined) => boolean,
+): ProductRequest | null | undefined | string {
+  const joins = isEdited("product", row.product);
+  if (joins && row.product === undefined) return null;
+  const name = joins ? comparableText(row.product ?? "") : current?.product?.name;
+  const hasOptions = isEdited("options", formatPairsCell(row.options));
+  const hasTerms = isEdited("productTerms", formatPairsCell(row.productTerms));
+  if (name === undefined)
+    return hasOptions || hasTerms
+      ? "The row has options or product terms, but no product. Fill in its product column."
+      : undefined;
+  if (!joins && hasTerms)
+    return `An import cannot change the terms of the product ${quoteCellText(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
+  if (!joins && !hasOptions) return undefined;
+  const wrong = joins ? (textProblem(name) ?? newNameProblem(name)) : undefined;
+  if (wrong !== undefined) return `The product ${quoteCellText(name)} ${wrong}.`;
+  const options = hasOptions ? readOptions(row.options ?? []) : undefined;
+  if (typeof options === "string") return options;
+  const terms = joins && row.productTerms !== undefined ? readProductTerms(row.productTerms) : undefined;
+  if (typeof terms === "string") return terms;
+  return { name, ...(options && { options }), ...(terms && { terms }) };
+}
+
+function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
+  if (pairs.length > optionsPerItem) return `An item can have at most ${optionsPerItem} options.`;
+  const options = pairs.map(({ name, value }) => ({
+    name: comparableText(name),
+    value: comparableText(value),
+  }));
+  for (const { name, value } of options) {
+    if (name === "" || value === "")
+      return `The option ${quoteCellText(name + value)} needs a name and a value, as in "size=42; color=red".`;
+    const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
+    if (wrong !== undefined) return `The option ${quoteCellText(`${name}=${value}`)} ${wrong}.`;
+  }
+  return hasRepeatedName(options.map(({ name }) => name))
+    ? "The row has an option twice. Delete one."
+    : options;
+}
+
+function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | string {
+  const terms: Partial<Record<TermName, string>> = {};
+  for (const { name, value } of pairs) {
+    const column = productTermNames.find((one) => one === findColumnByName(name));
+    if (column === undefined || (termKindOf(column) === "count" && !/^\d+$/.test(value)))
+      return `${quoteCellText(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
+    terms[column] = value;
+  }
+  const row = { line: 0, terms };
+  const change = saleDatesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
+  // `change` can be used as the new product's terms of sale: a new product has no terms to remove, so `change` contains
+  // no `null`.
+  return typeof change === "string" || Object.keys(change).length > 0
+    ? (change as ItemTerms | string)
+    : undefined;
+}
+
+function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | string {
+  if (pairs.length > usesPerItem) return `The uses column can list at most ${usesPerItem} items.`;
+  const uses = pairs.map(({ name, value }) => ({
+    name,
+    units: /^\d*$/.test(value) ? Number(value || 1) : 0,
+  }));
+  const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
+  if (wrong !== undefined)
+    return `The use of ${quoteCellText(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
+  return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
+    ? "The row uses an item twice. List it once in the uses column, with the sum of the units."
+    : uses;
+}

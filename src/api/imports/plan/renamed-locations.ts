@@ -1,0 +1,80 @@
+/**
+ * Detects a location that may have been renamed in the system that wrote the file. The import would add units under
+ * the new name, and keep those under the old name, so that they could be sold twice.
+ */
+import { quoteForShell } from "../../../lib/quote-for-shell.ts";
+import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { FileProblem } from "../findings/file-problem.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { listHeadings } from "../interpret/columns/column-choice.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import { rowQuantities, type StockChange } from "./stock-comparison.ts";
+
+export const emptyingAdvice = (location: string): string =>
+  `empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${location}`)}`;
+
+export class RenamedLocationDetector {
+  readonly #items: { omitted: string[]; doubtful: string[]; before: number; total: FileProblem[] }[] = [];
+  readonly #file: ItemFile;
+  readonly #isAdded: (location: string) => boolean;
+
+  /** `added`: the locations that the file adds. The list grows while the file is read. */
+  constructor(file: ItemFile, added: readonly { readonly name: string }[]) {
+    this.#file = file;
+    this.#isAdded = (location) => added.some(({ name }) => name === location);
+  }
+
+  /**
+   * A row's location is doubtful if the file adds it, or gives the item its first stock there, while the item has stock
+   * at a location that the row omits. What the file says about other items does not matter.
+   */
+  recordItem(row: ItemFileRow, item: ItemRow, { delta = 0, stocks = [] }: StockChange): void {
+    const counted = rowQuantities(row).map(({ location }) => location);
+    const named = new Set([...counted, ...(row.notStockedAt ?? [])]);
+    // The stores of such a file replace the units at `default`.
+    if (this.#file.shop?.listsAllStores) named.add(defaultLocation);
+    const lacksLocation = row.quantity !== undefined && !row.namesDefault && this.#file.stores.length === 0;
+    const stocked = stockByLocation(item).filter((place) => onHand(place) > 0);
+    // The count of a sold-out item that never lay at `default` may mean any location that it had.
+    const mayMeanAny = lacksLocation && stocked.length === 0 && stockAt(item).supplied === 0;
+    const places = mayMeanAny ? stockByLocation(item) : stocked;
+    const omitted = places.map(({ location }) => location).filter((name) => !named.has(name));
+    if (omitted.length === 0) return;
+    const doubtful = counted.filter((name) => {
+      const [place, isDefault] = [stockAt(item, name), name === defaultLocation];
+      const isChanged = isDefault ? delta > 0 : stocks.some(({ location }) => location === name);
+      // A location that has sold out is not new to the item, provided that the file names it.
+      const isKnown = place.supplied > 0 && !(isDefault && lacksLocation);
+      return this.#isAdded(name) || (isChanged && !isKnown && onHand(place) === 0);
+    });
+    const before = places.reduce((sum, place) => sum + onHand(place), 0);
+    const after = stocks.reduce((sum, stock) => sum + stock.delta, before + delta);
+    const problem = `The total of ${quoteCellText(item.name)} goes from ${before} to ${after}.`;
+    const total = delta > 0 || stocks.length > 0 ? [{ line: row.line, problem }] : [];
+    if (doubtful.length > 0) this.#items.push({ omitted, doubtful, before, total });
+  }
+
+  /** Returns the doubtful locations that lack an answer, and a question for each, followed by the items' totals. */
+  doubts(isAnswered: (name: string) => boolean): [string[], FileProblem[]] {
+    const names = [...new Set(this.#items.flatMap(({ doubtful }) => doubtful))].filter(
+      (at) => !isAnswered(at),
+    );
+    const items = this.#items.filter(({ doubtful }) => doubtful.some((name) => names.includes(name)));
+    // The advice names the first omitted location, which should be one with stock.
+    const byStock = items.toSorted((a, b) => Math.sign(b.before) - Math.sign(a.before));
+    const question = (name: string): FileProblem => {
+      const omitted = [
+        ...new Set(byStock.flatMap((item) => (item.doubtful.includes(name) ? item.omitted : []))),
+      ];
+      const alternative =
+        name === defaultLocation
+          ? `where the units are: in the file, or for rows without a location as in --location ${quoteForShell(`${omitted[0]}`)}`
+          : `which one it is, as in --same-location ${quoteForShell(`${name}=${omitted[0]}`)}`;
+      const problem = `The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)} for items that are stocked there. If these are the same units, they count twice. Before importing, say --new-location ${quoteForShell(name)}, or ${alternative}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`;
+      return { problem };
+    };
+    return [names, [...names.map(question), ...items.flatMap(({ total }) => total)]];
+  }
+}

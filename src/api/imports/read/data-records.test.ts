@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { dataRecords, yieldPoint } from "./data-records.ts";
+import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
+
+const utf8 = { label: "utf-8", skipped: 0, isAssumed: false };
+const header = { separator: ",", line: 1, headings: ["name", "price"], isSheet: false };
+
+for (const blank of ["\n", "\r", "\r\n", ",,,\n", " ,\t,\u00a0\r\n", '""," ",""\n'])
+  test(`half a mebibyte of the blank line ${JSON.stringify(blank)} makes few records, and keeps line numbers and pauses`, () => {
+    const count = Math.ceil(2 ** 19 / blank.length);
+    const text = `name,price\n${blank.repeat(count)}Tea,1\n`;
+    assert.ok([...readRecords([text], ",", parseBlankRunOrRecord)].length <= 3);
+    const all = [...dataRecords(Buffer.from(text), utf8, header)];
+    const records = all.filter((record) => record !== yieldPoint);
+    assert.deepEqual(records, [{ line: count + 2, cells: ["Tea", "1"] }]);
+    assert.ok(all.length > 7);
+  });
+
+test("joining blank lines changes no other record, wherever the text is cut into chunks", () => {
+  const alphabet = [",", '"', " ", "\r", "\n", "a"];
+  const filled = (records: Iterable<TableRecord>): string =>
+    JSON.stringify(
+      [...records].filter(({ cells, isUnclosed }) => isUnclosed || cells.join("").trim() !== ""),
+    );
+  for (let n = 0; n < alphabet.length ** 5; n++) {
+    const text = `${Array.from(n.toString(6).padStart(5, "0"), (digit) => alphabet[Number(digit)]).join("")}\na`;
+    const pieces = [text.slice(0, n % 7), text.slice(n % 7)];
+    assert.equal(
+      filled(readRecords(pieces, ",", parseBlankRunOrRecord)),
+      filled(readRecords([text], ",")),
+      JSON.stringify(text),
+    );
+  }
+});

@@ -1,0 +1,71 @@
+/** Iterates over a table's data records, which are those below its heading row. */
+
+import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
+import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
+import { decodeText, type TextEncoding } from "./text-encoding.ts";
+
+/**
+ * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
+ * be empty or huge.
+ */
+const charactersBetweenYields = 8 * 1024;
+
+/** A marker between records or rows, at which the consumer should yield to the event loop. */
+export const yieldPoint = Symbol("end of turn");
+
+export type PausableIterable<Element> = Iterable<Element | typeof yieldPoint>;
+
+export function* dataRecords(
+  bytes: Uint8Array,
+  encoding: TextEncoding,
+  { separator, line, headings, omittedLines }: HeadingRow,
+): PausableIterable<TableRecord> {
+  let characters = 0;
+  for (const record of readRecords(decodeText(bytes, encoding), separator, parseBlankRunOrRecord)) {
+    for (const cell of record.cells) characters += cell.length + 1;
+    if (characters >= charactersBetweenYields) {
+      characters = 0;
+      yield yieldPoint;
+    }
+    if (record.line <= line || omittedLines?.has(record.line)) continue;
+    const cells = record.cells.map((cell) => cell.trim());
+    if (!record.isUnclosed && (isBlank(cells) || repeatsHeadings(cells, headings))) continue;
+    yield { ...record, cells };
+  }
+}
+
+/**
+ * Whether a row is blank. A Markdown code fence counts as blank, because tables copied from chats and documents come in
+ * code blocks.
+ */
+function isBlank(cells: readonly string[]): boolean {
+  return cells.every((cell) => cell === "" || cell === "```");
+}
+
+/** Returns an error message if the record's cells may not be under their headings. */
+export function recordProblem(
+  { cells, isUnclosed }: TableRecord,
+  { headings, isSheet }: HeadingRow,
+): string | undefined {
+  if (isUnclosed)
+    return "A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.";
+  if (isSheet || !cells.some((cell, i) => i >= headings.length && cell !== "")) return undefined;
+  return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
+}
+
+/** Calls `visit` for each record, and awaits `pause` at each `yieldPoint` marker. Returns the number of records. */
+export async function visitRecords<Record>(
+  records: PausableIterable<Record>,
+  pause: () => Promise<void>,
+  visit: (record: Record) => void,
+): Promise<number> {
+  let count = 0;
+  for (const record of records) {
+    if (record === yieldPoint) await pause();
+    else {
+      visit(record);
+      count++;
+    }
+  }
+  return count;
+}

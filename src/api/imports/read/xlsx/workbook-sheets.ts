@@ -1,0 +1,144 @@
+/** Converts the sheets of a workbook to CSV, cell by cell. This can take seconds, so it runs in a worker thread. */
+import { isErrorValue } from "../../cells/cell-text.ts";
+import {
+  dateCell,
+  numberCell,
+  quoteCsvCell,
+  scientificCell,
+  serialDaysToUnixMs,
+  uncomputedFormula,
+} from "../../cells/workbook-cells.ts";
+import { type FileProblem, saveAsCsvAdvice } from "../../findings/file-problem.ts";
+import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { elementValueVisitor, readWorkbookContents, type WorkbookContents } from "./workbook-contents.ts";
+import { workbookLimits } from "./workbook-limits.ts";
+
+export interface SheetText {
+  readonly name: string;
+  /** The sheet's text in UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  /** The rows with content that a filter or the user has hidden. The thread's heap limit bounds their number. */
+  readonly hiddenLines: ReadonlySet<number>;
+}
+
+export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
+  try {
+    const archive = await openArchive(bytes);
+    const contents = await readWorkbookContents(archive);
+    const writer = new SheetWriter();
+    const sheets: SheetText[] = [];
+    for (const [path, name] of contents.sheets) {
+      const hiddenLines = new Set<number>();
+      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hiddenLines))))
+        throw new Error(`${path} is missing`);
+      sheets.push({ name, bytes: writer.endSheet(), hiddenLines });
+    }
+    return sheets;
+  } catch (error) {
+    if (error instanceof WorkbookRefusal) return { problem: `${error.message} ${saveAsCsvAdvice}` };
+    const cause = (error instanceof Error ? error.message : String(error)).slice(0, 200);
+    return { problem: `The workbook cannot be read (${cause}). ${saveAsCsvAdvice}` };
+  }
+}
+
+interface StoredCell {
+  readonly type: string;
+  readonly style: number;
+  isFormula: boolean;
+}
+
+function sheetCellVisitor(
+  contents: WorkbookContents,
+  writer: SheetWriter,
+  hiddenLines: Set<number>,
+): XmlVisitor {
+  let [row, column] = [0, 0];
+  let isHidden = false;
+  let cell: StoredCell = { type: "n", style: 0, isFormula: false };
+  const values = elementValueVisitor("c", (value) => {
+    const text = cellText(value.trim(), cell, contents).trim();
+    writer.write(row, column, text);
+    if (isHidden && text !== "") hiddenLines.add(row);
+  });
+  return {
+    ...values,
+    open(name, attribute) {
+      values.open(name, attribute);
+      if (name === "row") {
+        [row, column] = [Number(attribute("r") ?? row + 1), 0];
+        isHidden = ["1", "true"].includes(attribute("hidden") ?? "");
+      }
+      if (name === "f") cell.isFormula = true;
+      if (name !== "c") return;
+      const [, letters = "", digits = row] = /^([A-Z]+)(\d+)$/.exec(attribute("r") ?? "") ?? [];
+      row = Number(digits);
+      column = [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0) || column + 1;
+      cell = { type: attribute("t") ?? "n", style: Number(attribute("s") ?? 0), isFormula: false };
+    },
+  };
+}
+
+function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
+  // Treat these results as uncomputed: programs that write formulas without computing them store an empty value or 0.
+  if (isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation))
+    return uncomputedFormula;
+  if (value === "") return "";
+  if (type === "s") return contents.strings[Number(value)] ?? "#REF!";
+  if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";
+  if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
+  if (type === "e" && !isErrorValue(value)) return "#VALUE!";
+  if (type !== "n") return value;
+  const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
+  if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
+  // Excel turns a sku such as `12E3` into the number 12000, and only the cell's scientific format reveals that. Mark
+  // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
+  // kept their digits.
+  if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
+  return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
+}
+
+class SheetWriter {
+  /**
+   * The output buffer. It is allocated at its maximum size, but only the memory pages that are written become resident.
+   */
+  readonly #buffer = Buffer.alloc(workbookLimits.textBytes);
+  #length = 0;
+  #cellsInEarlierSheets = 0;
+  #sheet = { start: 0, row: 1, column: 0, width: 0 };
+
+  /** Appends one cell to the sheet's CSV text. `row` and `column` count from 1. */
+  write(row: number, column: number, text: string): void {
+    if (text === "") return;
+    const sheet = this.#sheet;
+    const { cells, columns } = workbookLimits;
+    sheet.width = Math.max(sheet.width, column);
+    if (!(this.#cellsInEarlierSheets + row * sheet.width <= cells && column <= columns))
+      throw new WorkbookRefusal(
+        `The workbook's sheets span more than ${cells} cells or ${columns} columns. Delete any stray cells far below or to the right of the table.`,
+      );
+    if (row > sheet.row) sheet.column = 0;
+    if (row < sheet.row || column <= sheet.column)
+      throw new Error(`the cells of row ${row} are out of order`);
+    this.#append(
+      "\n".repeat(row - sheet.row) + ",".repeat(column - (sheet.column || 1)) + quoteCsvCell(text),
+    );
+    sheet.row = row;
+    sheet.column = column;
+  }
+
+  endSheet(): Uint8Array<ArrayBuffer> {
+    const { start, row, width } = this.#sheet;
+    if (width > 0) this.#append("\n");
+    this.#cellsInEarlierSheets += row * width;
+    this.#sheet = { start: this.#length, row: 1, column: 0, width: 0 };
+    return this.#buffer.subarray(start, this.#length);
+  }
+
+  #append(text: string): void {
+    if (this.#length + Buffer.byteLength(text) > this.#buffer.length)
+      throw new WorkbookRefusal(
+        `The workbook has more than ${this.#buffer.length / 2 ** 20} MiB of text. Split it.`,
+      );
+    this.#length += this.#buffer.write(text, this.#length);
+  }
+}

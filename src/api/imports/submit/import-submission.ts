@@ -1,0 +1,107 @@
+/**
+ * Submits an import in three steps: it stages the parts, commits the import, and sends the commands that apply it. If
+ * anything fails before the commit, nothing has changed. After the commit, the leader applies the import even if this
+ * process dies. A dry run takes the same steps up to the commit, so that it gets the same refusals.
+ */
+
+import { randomFillSync } from "node:crypto";
+import type { Command, Refusal, Reply } from "../../../app/schema.ts";
+import type { StockDelivery } from "../../../features/imports/deliveries.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { RequestId } from "../../../market/values/request-id.ts";
+import { noLeader, type Problem, problem, stillStartingProblem } from "../../http/request/problem.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
+import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";
+import { submitCommand } from "../../http/writes/submit-command.ts";
+import { importLimits } from "../findings/limits.ts";
+
+export const notImportedProblem = problem(
+  "unavailable",
+  "The order replicas did not answer in time. Nothing was imported; try again shortly.",
+);
+const importOutcomeUnknownProblem = problem(
+  "outcome-unknown",
+  "No answer came in time, so the file may have been imported. It is safe to import it again, a delivery under the same name: rows that were already imported change nothing.",
+);
+
+/**
+ * Converts the market's refusal of an import to an HTTP error. The market can refuse a file that the front-end
+ * accepted, because it runs its own checks, and its items may have changed in between.
+ */
+export function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
+  const found = refusalToProblem(context, refusal);
+  if (refusal.reason === "stock-changed") {
+    const message = `Nothing was imported. Somebody else has just changed the stock of ${JSON.stringify(refusal.name)}. Import the file again.`;
+    return { ...found, message };
+  }
+  if (found.status === 401) return found;
+  return { ...found, message: `Nothing was imported. ${found.message}` };
+}
+
+/**
+ * Submits a command with a new request id, and resolves to the market's reply. If the market replays a stored reply,
+ * that reply is unwrapped.
+ */
+export async function submitWithRequestId(
+  context: ChangeContext,
+  create: (id: RequestId) => Command,
+): Promise<Reply | undefined> {
+  const { session } = context.sessionKeeper;
+  if (session === undefined) return undefined;
+  const sequence = session.allocate();
+  const reply = await submitCommand(context, create(sessionRequestId(session.id, sequence)));
+  session.markDelivered(sequence);
+  return reply?.kind === "replayed" && reply.answer.outcome.kind === "reply"
+    ? reply.answer.outcome.reply
+    : reply;
+}
+
+function randomImportId(): Hash128 {
+  const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
+  return [a, b, c, d];
+}
+
+/**
+ * Runs an import whose encoded rows are split into `parts`. Resolves to the log position at which it is complete, or to
+ * an error.
+ */
+export async function submitImport(
+  context: ChangeContext,
+  parts: readonly Uint8Array[],
+  by: Actor | undefined,
+  isDryRun = false,
+  delivery?: StockDelivery,
+): Promise<Position | Problem> {
+  if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
+  if (context.sessionKeeper.session === undefined) return stillStartingProblem;
+  const about = { import: randomImportId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
+  for (const [part, rows] of parts.entries()) {
+    const reply = await submitWithRequestId(context, (id) => ({
+      kind: "stage-import",
+      id,
+      ...about,
+      part,
+      rows,
+    }));
+    if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
+    if (reply?.kind !== "import") return notImportedProblem;
+  }
+  const reply = await submitWithRequestId(context, (id) => {
+    return { kind: "commit-import", id, ...about, parts: parts.length, ...(delivery && { delivery }) };
+  });
+  if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
+  if (isDryRun) return reply?.kind === "import" ? reply.position : notImportedProblem;
+  return reply?.kind === "import" ? applyCommittedImport(context) : importOutcomeUnknownProblem;
+}
+
+/** Resolves when no accepted import remains to be applied. */
+export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
+  for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
+    const reply = await submitCommand(context, { kind: "apply-import" });
+    if (reply?.kind === "import" && reply.parts === 0) return reply.position;
+  }
+  return importOutcomeUnknownProblem;
+}
