@@ -106,3 +106,13 @@ export function stricterTerms(own: ItemTerms = {}, shared: ItemTerms): ItemTerms
   }
   return terms;
 }
+
+/** Returns an error message, without a full stop, if `availableFrom` is after `availableUntil`. */
+export function salePeriodProblem({
+  availableFrom: from,
+  availableUntil: until,
+}: TermsChange): string | undefined {
+  if (typeof from !== "number" || typeof until !== "number" || from <= until) return undefined;
+  const [start, end] = [from, until].map((ms) => new Date(ms).toISOString());
+  return `availableFrom (${start}) is after availableUntil (${end}), so the item could never be bought; swap or correct them`;
+}

@@ -1,5 +1,6 @@
 /** Reads the text of a cell in any imported table, and detects cells in which a spreadsheet left no usable value. */
 
+import { type Finding, finding } from "../findings/finding.ts";
 import { toSingleLine } from "./fitted-text.ts";
 import { restoreFormulas } from "./formula-text.ts";
 import { uncomputedFormula, withoutNumberMarker } from "./workbook-cells.ts";
@@ -25,10 +26,14 @@ export function cellText(cell: string): string {
   return restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line);
 }
 
-/** Returns an error message if a formula has left no value in the cell. `what` names the cell, as in `price`. */
-export function formulaProblem(what: string, cell: string): string | undefined {
+/** Returns a finding if a formula has left no value in the cell. `what` names the cell, as in `price`. */
+export function formulaProblem(what: string, cell: string): Finding | undefined {
   if (cell.includes(uncomputedFormula))
-    return "The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.";
+    return finding(
+      "damaged-value",
+    )`The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.`;
   if (!isErrorValue(cell)) return undefined;
-  return `The ${what} ${JSON.stringify(cell.slice(0, 60))} is a spreadsheet's error value. Fix the formula in that cell.`;
+  return finding(
+    "damaged-value",
+  )`The ${what} ${{ cell }} is a spreadsheet's error value. Fix the formula in that cell.`;
 }

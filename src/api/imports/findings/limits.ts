@@ -33,6 +33,8 @@ export const importLimits = {
   partRows: 250,
   /** Maximum number of problems and changes that a reply lists. */
   listed: 100,
+  /** Maximum number of changed values in a preview. */
+  previewed: 1_000,
   /** Maximum number of skipped unknown items that a reply lists. */
   listedUnknown: 10_000,
   /**

@@ -1,36 +1,34 @@
 /** Collects what an import skips, shortens or reinterprets, so that each cause is reported once. */
+import { Finding, phrase } from "./finding.ts";
 
-/** A warning about data that was imported, but perhaps not as the user intended. */
-export interface FileWarning {
-  /** Absent if the warning concerns the whole file. */
-  readonly line?: number;
-  /** The warning's text, in complete sentences. */
-  readonly warning: string;
-}
-
-/** Records a warning about the row that is being read. Rows with the same `sentence` are reported together. */
-export type AddRowWarning = (sentence: string) => void;
+/** Records a warning about the row that is being read. Equal warnings of several rows are reported together. */
+export type AddRowWarning = (warning: Finding) => void;
 
 const listedLinesMax = 10;
 
 export class WarningCollector {
-  readonly #linesByWarning = new Map<string, { readonly lines: number[]; count: number; last: number }>();
+  readonly #causes = new Map<string, { warning: Finding; lines: number[]; count: number; last: number }>();
 
-  add(line: number, sentence: string): void {
-    const cause = this.#linesByWarning.get(sentence) ?? { lines: [], count: 0, last: 0 };
-    this.#linesByWarning.set(sentence, cause);
+  add(line: number, warning: Finding): void {
+    const cause = this.#causes.get(warning.words.message) ?? { warning, lines: [], count: 0, last: 0 };
+    this.#causes.set(warning.words.message, cause);
     if (cause.last === line) return;
     cause.last = line;
     if (++cause.count <= listedLinesMax) cause.lines.push(line);
   }
 
   /** Returns one warning for each cause, with the first line on which it occurred. */
-  warnings(): readonly FileWarning[] {
-    return Array.from(this.#linesByWarning, ([sentence, { lines, count }]) => {
+  warnings(): readonly Finding[] {
+    return Array.from(this.#causes.values(), ({ warning, lines, count }) => {
       const [line = 0, ...others] = lines;
+      if (others.length === 0) return warning.at(line);
       const more = count > lines.length ? ` and ${count - lines.length} more` : "";
-      const also = ` Also in ${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}.`;
-      return { line, warning: others.length === 0 ? sentence : sentence + also };
+      const words = phrase`${warning.words} Also in ${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}.`;
+      return new Finding(
+        warning.code,
+        { ...words, facts: { ...words.facts, lines: lines.map(String) } },
+        { line },
+      );
     });
   }
 }

@@ -7,7 +7,8 @@ import {
   stripNumberFormatting,
 } from "../cells/numbers.ts";
 import { priceDecimalMark } from "../cells/price-decimal-mark.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import { useDecimal } from "../findings/remedies.ts";
 import { type PausableIterable, visitRecords } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
@@ -28,11 +29,10 @@ export async function findDecimalMark(
   records: PausableIterable<TableRecord>,
   { columns, stores, headings }: TableHeader,
   { currency, decimals }: { readonly currency: string; readonly decimals: number },
-  pause: () => Promise<void>,
-): Promise<DecimalMark | FileProblem> {
+): Promise<DecimalMark | Finding> {
   const marks = new Set<DecimalMark>();
   const exportedMarks = new Set<DecimalMark>();
-  let ambiguous: FileProblem | undefined;
+  let ambiguous: Finding | undefined;
   /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
   const priceMarks = new Set<string | undefined>();
   const impliedMarks = new Set<DecimalMark>();
@@ -44,7 +44,7 @@ export async function findDecimalMark(
   const unreadMoneyPlaces = (columns.has("price") ? [] : headings).flatMap((heading, place) =>
     isPriceHeading(heading) || isAmountHeading(heading) ? place : [],
   );
-  const rows = await visitRecords(records, pause, ({ line, cells }) => {
+  const rows = await visitRecords(records, ({ line, cells }) => {
     for (const place of unreadMoneyPlaces) {
       const found = detectCellDecimalMark(cells[place] ?? "");
       if (found === "," || found === ".") impliedMarks.add(found);
@@ -57,10 +57,10 @@ export async function findDecimalMark(
         continue;
       }
       const { number } = stripNumberFormatting(cell);
-      ambiguous ??= {
+      ambiguous ??= finding(
+        "decimal-mark",
         line,
-        problem: `${JSON.stringify(cell)} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point. Use --decimal comma or --decimal point.`,
-      };
+      )`${{ cell }} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point. Use ${useDecimal("comma")} or ${useDecimal("point")}.`;
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(number)?.[0]);
       impliedMarkOf ??= priceDecimalMark(currency, decimals);
@@ -71,7 +71,7 @@ export async function findDecimalMark(
         if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
     }
   });
-  if (rows === 0) return { problem: "There are no rows below the column names." };
+  if (rows === 0) return finding("unreadable-file")`There are no rows below the column names.`;
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
   const [mark = ".", other] = marks.size > 0 ? marks : impliedMarks;

@@ -5,7 +5,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { formulaProblem } from "../cells/cell-text.ts";
 import { totalNamePattern } from "../cells/total-words.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import type { WarningCollector } from "../findings/warning-collector.ts";
 import { type PausableIterable, recordProblem, visitRecords, yieldPoint } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
@@ -23,7 +23,7 @@ export interface SkippedRow {
   readonly isSkipped: true;
 }
 
-export type FileRow = ItemFileRow | SkippedRow | FileProblem;
+export type FileRow = ItemFileRow | SkippedRow | Finding;
 
 export function cellsByColumn(record: readonly string[], { columns, stores }: TableHeader): RowCells {
   const cells: ColumnCells = {};
@@ -55,17 +55,17 @@ export function* readRows(
     const { line } = record;
     const row = readRecord(record, reading);
     if (row === undefined) continue;
-    if (typeof row === "string" || "isSkipped" in row) {
-      yield typeof row === "string" ? { line, problem: row } : row;
+    if (row instanceof Finding || "isSkipped" in row) {
+      yield row instanceof Finding ? row.at(line) : row;
       continue;
     }
     const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
     if (totalNamePattern.test(name + sku) && isSum) {
-      yield {
+      yield finding(
+        "total-row",
         line,
-        problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,
-      };
+      )`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`;
       continue;
     }
     sums.priceMinor += priceMinor ?? 0;
@@ -74,60 +74,59 @@ export function* readRows(
   }
 }
 
-/** Parses a record, or returns an error message. Returns `undefined` for a row without item data. */
+/** Parses a record, or returns a finding. Returns `undefined` for a row without item data. */
 function readRecord(
   record: TableRecord,
   { header, format, reader, notes, skipUnknown, skip }: ReadContext,
-): ItemFileRow | SkippedRow | string | undefined {
+): ItemFileRow | SkippedRow | Finding | undefined {
   const { line, cells } = record;
   const malformed = recordProblem(record, header);
   if (malformed !== undefined) return malformed;
   const copy = header.copies.find(({ places }) => contradicts(cells, ...places));
   if (copy !== undefined) return copy.problem;
-  const note = (sentence: string): void => notes.add(line, sentence);
+  const note = (warning: Finding): void => notes.add(line, warning);
   const given = cellsByColumn(cells, header);
   const verdict = skip?.(cells);
-  if (verdict && "problem" in verdict) return verdict.problem;
+  if (verdict instanceof Finding) return verdict;
   const own = verdict?.skipped ?? reader.read(cells, given, note);
   if (typeof own === "string") {
-    note(`The row is skipped, because ${own}.`);
+    note(finding("skipped-row")`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
-  let row = own.problem ?? readItemRow(line, own, format, note);
-  if (typeof row === "object")
-    for (const place of [...header.columns.values(), ...reader.columnIndexesRead]) {
-      const wrong = formulaProblem(header.headings[place] ?? "", cells[place] ?? "");
-      if (wrong !== undefined) row = { invalid: { line, problem: wrong }, ...row };
-    }
-  if (typeof row === "object" && row.invalid && !skipUnknown) return row.invalid.problem;
-  const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
-  if (typeof row === "object" && formerSku !== "" && !exceedsNameLength(formerSku))
-    return { ...row, formerSku };
-  if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
+  const row = own.problem ?? readItemRow(line, own, format, note);
+  if (row instanceof Finding) return row;
+  if (row !== undefined) {
+    let { invalid } = row;
+    for (const place of [...header.columns.values(), ...reader.columnIndexesRead])
+      invalid ??= formulaProblem(header.headings[place] ?? "", cells[place] ?? "")?.at(line);
+    if (invalid) return skipUnknown ? { ...row, invalid } : invalid;
+    const formerSku = header.idPlace === undefined ? "" : withoutNumberMarker(cells[header.idPlace] ?? "");
+    return formerSku === "" || exceedsNameLength(formerSku) ? row : { ...row, formerSku };
+  }
+  if (!cells.some((cell) => /\d/.test(cell))) return undefined;
   if (skip)
-    return "The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.";
-  return "The row has neither a name nor a sku. Add one, or delete the row.";
+    return finding(
+      "malformed-row",
+    )`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`;
+  return finding("malformed-row")`The row has neither a name nor a sku. Add one, or delete the row.`;
 }
 
 /** Merges each item's per-location rows into one row. This keeps all rows in memory. */
-export async function mergeLocationRows(
-  rows: PausableIterable<FileRow>,
-  pause: () => Promise<void>,
-): Promise<readonly FileRow[]> {
+export async function mergeLocationRows(rows: PausableIterable<FileRow>): Promise<readonly FileRow[]> {
   const items = new LocationRowMerger();
   const others: FileRow[] = [];
   const { itemsMax } = requestLimits;
   const isFull = (): boolean => items.rows.length + others.length > itemsMax;
-  await visitRecords(rows, pause, (row) => {
+  await visitRecords(rows, (row) => {
     if (isFull()) return;
-    const other = "problem" in row || "isSkipped" in row ? row : items.add(row);
+    const other = row instanceof Finding || "isSkipped" in row ? row : items.add(row);
     if (other !== undefined) others.push(other);
   });
   if (isFull())
     return [
-      {
-        problem: `The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
-      },
+      finding(
+        "too-large",
+      )`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
     ];
   return [...others, ...items.rows];
 }

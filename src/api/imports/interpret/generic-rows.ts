@@ -13,6 +13,7 @@ import {
 } from "../cells/fitted-text.ts";
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
@@ -28,8 +29,9 @@ import { buildTableVariant } from "./table-variant.ts";
 
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
-const unparsableOptionsWarning =
-  'The options are not read, because they are not like "XL" or "size=42; color=red".';
+const unparsableOptionsWarning = finding(
+  "unread-column",
+)`The options are not read, because they are not like "XL" or "size=42; color=red".`;
 
 const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
 
@@ -97,7 +99,10 @@ export class GenericRowConverter {
     // in the file, so the row is refused later instead of being shortened.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
-        if (!this.#keepsNames) note("Rows with different skus have this name, so the sku is added to it.");
+        if (!this.#keepsNames)
+          note(
+            finding("adjusted-value")`Rows with different skus have this name, so the sku is added to it.`,
+          );
         identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
         cells.name = appendCodeToName(toSingleLine(withoutNumberMarker(name)), sku, note);
       } else cells.name = shortenWithWarning(name, "name", note);
@@ -111,8 +116,10 @@ export class GenericRowConverter {
         };
       }
     }
+    if (!name && sku && this.layout.places.length > 0)
+      identity = { statedOptions: readRowOptions(this.#cellLookup(record), this.layout) };
     if (htmlTagPattern.test(title)) {
-      note("The description is HTML, of which only the text is read.");
+      note(finding("adjusted-value")`The description is HTML, of which only the text is read.`);
       cells.title = removeInvisibleCharacters(htmlToPlainText(title.slice(0, scannedCharactersMax)));
     }
     return { ...given, cells, identity };

@@ -2,11 +2,13 @@
  * Checks the column headings of an imported table. It is an error if the file cannot be imported with these headings,
  * or if a heading suggests that its column uses another unit or currency.
  */
+
 import { isCurrency } from "../../../market/definition/currency.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { mayMeanCurrency } from "../cells/numbers.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
-import { isStocktakeHeading, listHeadings } from "./columns/column-choice.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { useJob } from "../findings/remedies.ts";
+import { isStocktakeHeading } from "./columns/column-choice.ts";
 import {
   isBareArrivalHeading,
   isDeliveredHeading,
@@ -15,7 +17,7 @@ import {
 import { headingRemarks } from "./columns/heading-meaning.ts";
 import { itemColumns, numberColumns } from "./columns/item-columns.ts";
 import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
-import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { type UserColumnMapping, useColumn } from "./columns/user-column-mapping.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /** Currency codes that count only in capitals, because they are also words, as in "price per cup". */
@@ -25,36 +27,41 @@ export function headerProblem(
   { line, columns, headings, stores, shop }: TableHeader,
   currency: string,
   namedColumns: UserColumnMapping | undefined,
-): FileProblem | undefined {
+): Finding | undefined {
   if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
-    return {
+    return finding(
+      "no-item-column",
       line,
-      problem: `No column has the items' names or skus. Name it "name" or "sku", or choose one of ${listHeadings(headings)} with ${columnFlag("name")} or ${columnFlag("sku")}.`,
-    };
+    )`No column has the items' names or skus. Name it "name" or "sku", or choose one of ${{ headings }} with ${useColumn("name")} or ${useColumn("sku")}.`;
   if (columns.has("exported") && isStocktakeHeading(headings[columns.get("quantity") ?? -1]))
-    return {
+    return finding(
+      "unclear-heading",
       line,
-      problem:
-        'The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with --set-stock.',
-    };
+    )`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${{ ...useJob("count"), message: "--set-stock" }}.`;
   if (stores.length > requestLimits.locationsMax)
-    return {
+    return finding(
+      "too-large",
       line,
-      problem: `The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`,
-    };
+    )`The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
   for (const column of numberColumns) {
     const heading = headings[columns.get(column) ?? -1] ?? "";
-    const about = `The column ${JSON.stringify(heading)}`;
+    const about = phrase`The column ${{ heading }}`;
     const signs = heading.normalize("NFKC").match(/\p{Sc}|\b[A-Z]{3}\b/gu) ?? [];
     const isPrice = column === "price" || column === "priceMinor";
     const words = isPrice ? heading.toUpperCase().split(/\P{L}/u) : [];
     const codes = words.filter((word) => !ordinaryWordPattern.test(word));
     const sign = [...signs, ...codes].find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
-    const another = `Choose another with ${columnFlag(column)}, or none with ${columnFlag(column, "")}.`;
+    const another = phrase`Choose another with ${useColumn(column)}, or none with ${useColumn(column, "")}.`;
     if (sign !== undefined && !isPrice)
-      return { line, problem: `${about} has amounts of money, not numbers of units. ${another}` };
+      return finding(
+        "unclear-heading",
+        line,
+      )`${about} has amounts of money, not numbers of units. ${another}`;
     if (sign !== undefined && !mayMeanCurrency(sign, currency))
-      return { line, problem: `${about} is not in ${currency}, the market's currency. ${another}` };
+      return finding(
+        "unclear-heading",
+        line,
+      )`${about} is not in ${currency}, the market's currency. ${another}`;
     const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
     if (isKnown || namedColumns?.has(column)) continue;
     const unclear = headingRemarks(heading, column).find(
@@ -63,10 +70,12 @@ export function headerProblem(
     if (unclear === undefined) continue;
     const cents =
       column === "price"
-        ? ` If they are in cents, name it "price cents", or use ${columnFlag("priceMinor", heading)}.`
+        ? phrase` If they are in cents, name it "price cents", or use ${useColumn("priceMinor", heading)}.`
         : "";
-    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${columnFlag(column, heading)}.${cents}`;
-    return { line, problem };
+    return finding(
+      "unclear-heading",
+      line,
+    )`${about} says ${{ unclear }}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${useColumn(column, heading)}.${cents}`;
   }
   return undefined;
 }
@@ -75,23 +84,26 @@ export function headerProblem(
 export function deliveryHeaderProblem(
   { line, columns, headings, stores, shop }: TableHeader,
   namedColumns: UserColumnMapping,
-): FileProblem | undefined {
+): Finding | undefined {
   const read = [headings[columns.get("quantity") ?? -1] ?? [], stores.map(({ heading }) => heading)].flat();
-  const advice = `Name the column of the delivered units "qty received". You can also choose it with ${columnFlag("quantity")}.`;
+  const advice = phrase`Name the column of the delivered units "qty received". You can also choose it with ${useColumn("quantity")}.`;
   if (read.length === 0)
-    return { line, problem: `None of ${listHeadings(headings)} was recognized as the quantity. ${advice}` };
+    return finding("missing-column", line)`None of ${{ headings }} was recognized as the quantity. ${advice}`;
   if (namedColumns.has("quantity")) return undefined;
   const isExport = shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
   const [bare, rivals] = [read.find(isBareArrivalHeading), headings.filter(isPlainAmountHeading)];
   if (bare !== undefined && rivals.length > 0 && !isExport)
-    return {
+    return finding(
+      "unclear-heading",
       line,
-      problem: `The column ${JSON.stringify(bare)} beside ${listHeadings(rivals)} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${columnFlag("quantity", bare)}.`,
-    };
+    )`The column ${{ bare }} beside ${{ rivals }} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${useColumn("quantity", bare)}.`;
   if (read.some(isDeliveredHeading)) return undefined;
   const stocks = read.filter((heading) => isExport || !isPlainAmountHeading(heading));
-  const problem = `The file seems to have the whole stock under ${listHeadings(stocks)}, and a delivery would add it again. ${advice}`;
-  return stocks.length > 0 ? { line, problem } : undefined;
+  if (stocks.length === 0) return undefined;
+  return finding(
+    "unclear-heading",
+    line,
+  )`The file seems to have the whole stock under ${{ stocks }}, and a delivery would add it again. ${advice}`;
 }
 
 /** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */

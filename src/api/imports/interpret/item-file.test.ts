@@ -4,32 +4,33 @@ import fc from "fast-check";
 import { itemId, position } from "../../../lib/units.ts";
 import { neutralizeFormulas, restoreFormulas } from "../cells/formula-text.ts";
 import { readPairs, writePairs } from "../cells/pair-list.ts";
+import { Finding } from "../findings/finding.ts";
 import { yieldPoint } from "../read/data-records.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { collectRows, summarizeFile } from "./read-file.test-support.ts";
 
-const dollarOptions = { currency: "USD", decimals: 2 } as const;
+const dollarOptions = { currency: "USD", decimals: 2, job: testJob() } as const;
 
 async function readFileRows(
   file: string | Uint8Array,
   options: Partial<ItemFileOptions> = {},
 ): Promise<readonly FileRow[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
-  const opened = await openItemFile(bytes, { ...dollarOptions, ...options }, async () => {});
-  return "problem" in opened ? [opened] : collectRows(opened);
+  const opened = await openItemFile(bytes, { ...dollarOptions, ...options });
+  return opened instanceof Finding ? [opened] : collectRows(opened);
 }
 
 async function firstProblem(
   file: string | Uint8Array,
   options: Partial<ItemFileOptions> = {},
 ): Promise<string> {
-  const [found] = (await readFileRows(file, options)).flatMap((row) => ("problem" in row ? [row] : []));
-  return found === undefined ? "none" : `${found.line ?? "file"}: ${found.problem}`;
+  const [found] = (await readFileRows(file, options)).flatMap((row) => (row instanceof Finding ? [row] : []));
+  return found === undefined ? "none" : `${found.details.line ?? "file"}: ${found.words.message}`;
 }
 
-const withoutLines = (rows: readonly FileRow[]): readonly object[] => rows.map(({ line: _, ...row }) => row);
+const withoutLines = (rows: readonly FileRow[]): readonly object[] => rows.map((row) => Object.fromEntries(Object.entries(row).filter(([field]) => field !== "line")));
 
 const plainCsv = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expectedRows = [
@@ -236,8 +237,8 @@ test("exported text that looks like a formula gets an apostrophe, and an import 
 
 test("long descriptions are shortened and line breaks removed, with a warning", async () => {
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
-  const opened = await openItemFile(Buffer.from(file), dollarOptions, async () => {});
-  assert.ok(!("problem" in opened));
+  const opened = await openItemFile(Buffer.from(file), dollarOptions);
+  assert.ok(!(opened instanceof Finding));
   assert.deepEqual(withoutLines(collectRows(opened)), [
     { name: "Tea pot", title: `${'a "b" '.repeat(21)}a…` },
     { name: "Cup", title: "two lines" },
@@ -304,8 +305,8 @@ test("name=value pairs survive a round trip, whatever characters they contain", 
 test("the reader yields to the event loop between long rows, and within long runs of empty rows", async () => {
   for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(2 ** 16)]) {
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
-    const opened = await openItemFile(file, dollarOptions, async () => {});
-    assert.ok(!("problem" in opened));
+    const opened = await openItemFile(file, dollarOptions);
+    assert.ok(!(opened instanceof Finding));
     assert.equal([...opened.rows()].filter((row) => row === yieldPoint).length, 4);
   }
 });

@@ -5,29 +5,25 @@
  * The file is read in several passes: first for whatever depends on all rows, such as the decimal mark, then row by
  * row. The parsed rows are kept in memory only if the file has one row per item and location.
  */
+import { setImmediate } from "node:timers/promises";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { DecimalMark } from "../cells/numbers.ts";
-import { type Doubt, type FileProblem, headingsToOffer } from "../findings/file-problem.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import { isStockJob, unanswered } from "../findings/job.ts";
+import { without } from "../findings/remedies.ts";
 import { WarningCollector } from "../findings/warning-collector.ts";
 import { dataRecords, type PausableIterable, visitRecords, yieldPoint } from "../read/data-records.ts";
-import {
-  type FoundTable,
-  findTable,
-  type TableOptions,
-  unreadSheetWarnings,
-  withoutHiddenRows,
-} from "../read/found-table.ts";
+import { type FoundTable, findTable, type TableOptions, unreadSheetWarnings } from "../read/found-table.ts";
+import { hiddenColumnsQuestion, hiddenSheetQuestion } from "../read/hidden-parts.ts";
 import type { TableRecord } from "../read/table-records.ts";
-import { findAccentedWord } from "../read/text-encoding.ts";
-import { listHeadings } from "./columns/column-choice.ts";
 import { withOnlyDeliveryColumns } from "./columns/delivery-columns.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import { normalizeHeading } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { inferQuantityMeaning, type QuantityMeaning } from "./columns/quantity-meaning.ts";
-import { columnFlag, type UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { type UserColumnMapping, useColumn } from "./columns/user-column-mapping.ts";
 import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file-rows.ts";
@@ -39,11 +35,10 @@ import { toStoredName } from "./item-names.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRowConverter } from "./shop-rows.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
-import { type Answers, unanswered } from "./stock-doubts.ts";
 import { createRowLabeler, createRowSkipper } from "./stock-rows.ts";
-import { isStockJob, itemTables, type TableHeader, type TablePurpose } from "./table-header.ts";
+import { itemTables, type TableHeader } from "./table-header.ts";
 
-export interface ItemFileOptions extends TableOptions, TablePurpose {
+export interface ItemFileOptions extends TableOptions {
   /** The market's currency. */
   readonly currency: string;
   /** The columns that the user has chosen. The others are detected from the headings. */
@@ -61,9 +56,7 @@ export interface ItemFileOptions extends TableOptions, TablePurpose {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
   readonly requireLocation?: boolean;
-  /** Set if the file's quantities replace the stock of existing items. */
-  readonly setStock?: boolean;
-  readonly answers?: Answers;
+
   /** Yields rows with invalid values too, because only the market knows whether they are skipped. */
   readonly skipUnknown?: boolean;
   /**
@@ -77,13 +70,8 @@ export interface ItemFile {
   /** The shop system that exported the file, if one was recognised. */
   readonly shop: ShopFormat | undefined;
   readonly sources: FileSources | undefined;
-  readonly sheet: string | undefined;
-  readonly encoding: string;
-  /**
-   * A sample word from the file, decoded with the guessed text encoding, so that the user can check the guess.
-   * Undefined if the encoding was not guessed.
-   */
-  readonly example: string | undefined;
+  readonly table: FoundTable<TableHeader>;
+
   /** Maps each item field that the file supplies to its column's heading. */
   readonly columns: ReadonlyMap<ItemColumn, string>;
   /** The locations that have their own quantity column in the file. */
@@ -105,9 +93,9 @@ export interface ItemFile {
   /** Whether all quantities are 0 or 1, so that the column may really mean "in stock: no or yes". */
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
-  readonly doubts: readonly string[];
-  /** The unanswered doubts that `openItemFile` has about the job, the quantities and hidden rows. */
-  readonly questions: readonly Doubt[];
+  readonly doubts: readonly Finding[];
+  /** The unanswered questions about the table as a whole. Complete only after all rows have been read. */
+  questions(): readonly Finding[];
   /** Collects warnings while the rows are read. */
   readonly notes: WarningCollector;
   /**
@@ -124,76 +112,71 @@ export interface ItemFile {
   rows(): PausableIterable<FileRow>;
 }
 
-/**
- * Detects a file's format and columns, and prepares its rows for reading. `pause` is awaited between parts of the file,
- * so that a large file does not block the event loop.
- */
-export async function openItemFile(
-  file: Uint8Array,
+/** Finds the table of items in a file. A delivery or count ignores all columns but those that say what is where. */
+export async function findItemTable(
+  bytes: Uint8Array,
   options: ItemFileOptions,
-  pause: () => Promise<void>,
-): Promise<ItemFile | FileProblem> {
-  const { currency, answers, isDelivery = false } = options;
-  const chosen: UserColumnMapping = options.namedColumns ?? new Map();
-  const namedColumns = isDelivery ? withOnlyDeliveryColumns(chosen) : chosen;
-  const table = await findTable(file, itemTables(currency, namedColumns, options), options, pause);
-  if ("problem" in table) return table;
-  if (options.lacksShipping && table.header.shop && table.header.columns.has("requiresShipping")) {
-    const others = new Map(namedColumns).set("requiresShipping", "");
-    return await openItemFile(file, { ...options, namedColumns: others }, pause);
-  }
-  const shown = answers?.get("hidden") === "skip" ? withoutHiddenRows(table) : table;
-  const opened = await readItemTable(shown, { ...options, namedColumns }, pause);
-  if ("problem" in opened) return opened;
-  return Object.assign(opened, {
-    questions: unanswered(await findImportDoubts(shown, options, pause), answers),
-  });
+): Promise<FoundTable<TableHeader> | Finding> {
+  const { currency, job } = options;
+  const table = await findTable(bytes, itemTables(currency, namedColumnsOf(options), job), options);
+  if (table instanceof Finding || !options.lacksShipping) return table;
+  if (!table.header.shop || !table.header.columns.has("requiresShipping")) return table;
+  const namedColumns = new Map(options.namedColumns).set("requiresShipping", "");
+  return await findItemTable(bytes, { ...options, namedColumns });
+}
+
+/** The columns that the user has chosen, and those that the job turns off. */
+export const namedColumnsOf = ({ job, namedColumns = new Map() }: ItemFileOptions): UserColumnMapping =>
+  isStockJob(job) || job.kind === "receive" ? withOnlyDeliveryColumns(namedColumns) : namedColumns;
+
+/** Opens a file whose columns are chosen by their headings alone. `openStockFile` opens those of deliveries and counts. */
+export async function openItemFile(bytes: Uint8Array, options: ItemFileOptions): Promise<ItemFile | Finding> {
+  const table = await findItemTable(bytes, options);
+  if (table instanceof Finding) return table;
+  const file = await readItemTable(table, options);
+  if (file instanceof Finding) return file;
+  const [questions, hidden] = [await findImportDoubts(table, options), file.questions];
+  return Object.assign(file, { questions: () => [...unanswered(options.job, questions), ...hidden()] });
 }
 
 /** Prepares the rows of a table for reading, by the columns that its header has chosen. */
 export async function readItemTable(
   table: FoundTable<TableHeader>,
-  options: ItemFileOptions & { readonly namedColumns: UserColumnMapping },
-  pause: () => Promise<void>,
-): Promise<ItemFile | FileProblem> {
-  const {
-    currency,
-    decimals,
-    namedColumns,
-    hasLocations = false,
-    skipUnknown = false,
-    isDelivery = false,
-  } = options;
-  const isStock = isStockJob(options.job);
-  const changesStock = isStock || isDelivery || options.setStock === true;
+  options: ItemFileOptions,
+): Promise<ItemFile | Finding> {
+  const { currency, decimals, job, hasLocations = false, skipUnknown = false } = options;
+  const namedColumns = namedColumnsOf(options);
+  const [isStock, isDelivery, changesStock] = [isStockJob(job), job.kind === "receive", job.kind !== "edit"];
   // The caller adds up the rows of an item, so each stands alone.
   const isTallied = isDelivery || (isStock && table.header.shop === undefined);
-  const { bytes, encoding, sheet } = table;
+  const { bytes, encoding } = table;
   const records = (): PausableIterable<TableRecord> => {
     const all = dataRecords(bytes, encoding, table.header);
     return options.formerTitles?.size
       ? useMarketSpellingOfTitles(all, table.header, options.formerTitles)
       : all;
   };
-  const tooLong = await rowLimitProblem(bytes, records(), table.header, pause);
+  const tooLong = await rowLimitProblem(bytes, records(), table.header);
   if (tooLong !== undefined) return tooLong;
   const isLocationMeant =
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
-  const header =
-    mayBeShelves && (isTallied || !(await hasRepeatedItems(records(), table.header, pause)))
-      ? dropLocationColumn(table.header, changesStock)
-      : table.header;
+  const hasShelves =
+    mayBeShelves &&
+    (isTallied
+      ? await namesOtherPlace(records(), table.header)
+      : !(await hasRepeatedItems(records(), table.header)));
+  const header = hasShelves ? dropLocationColumn(table.header, changesStock) : table.header;
   const wrong =
     headerProblem(header, currency, namedColumns) ??
     (isDelivery && !isStock ? deliveryHeaderProblem(header, namedColumns) : undefined) ??
     locationProblem(header, options);
-  if (wrong !== undefined) return { ...wrong, headings: headingsToOffer(header.headings) };
-  const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
+  if (wrong !== undefined) return wrong.offering(header.headings);
+  const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options));
   if (typeof mark === "object") return mark;
   const { headings, stores, restrictions } = header;
   const survey = (...readers: readonly Pick<ShopRowConverter, "survey">[]): Promise<number> =>
-    visitRecords(records(), pause, ({ cells }) => {
+    visitRecords(records(), ({ cells }) => {
       const own = cellsByColumn(cells, header).cells;
       for (const reader of readers) reader.survey(cells, own);
     });
@@ -204,7 +187,7 @@ export async function readItemTable(
   const shopRows = shop && new ShopRowConverter(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows, ...(header.shop ? [yesNoColumns] : []));
   if (shopRows !== undefined)
-    await visitRecords(records(), pause, ({ cells }) =>
+    await visitRecords(records(), ({ cells }) =>
       shopRows.addSource(cells, cellsByColumn(cells, header).cells),
     );
   const format = {
@@ -225,7 +208,7 @@ export async function readItemTable(
     skip: isStock && !shop ? createRowSkipper(header, isDelivery) : undefined,
     label: changesStock && !header.columns.has("exported") ? createRowLabeler(header, options) : undefined,
   });
-  const rows = header.columns.has("location") && !isTallied ? await mergeLocationRows(read, pause) : read;
+  const rows = header.columns.has("location") && !isTallied ? await mergeLocationRows(read) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
   const used = new Set([
     ...header.columns.values(),
@@ -237,9 +220,7 @@ export async function readItemTable(
   return {
     shop: shop?.format,
     sources: shopRows?.sources,
-    sheet: sheet?.name,
-    encoding: encoding.label,
-    example: encoding.isAssumed ? findAccentedWord(bytes) : undefined,
+    table: { ...table, header },
     columns,
     stores,
     meaningAt: quantityMeaningByLocation(header, namedColumns),
@@ -255,12 +236,20 @@ export async function readItemTable(
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     get doubts() {
       const unread = isDelivery || isStock ? [] : yesNoColumns.unread(isIgnored);
-      const warning = `These yes/no columns were not read: ${listHeadings(unread)}. If one says which items are for sale, name it "active", and write yes or no in it.`;
+      const warning = finding(
+        "unread-column",
+      )`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`;
       // If the stock changes, `questions` names rival quantities, with their totals.
       const others = header.doubts.filter((doubt) => !changesStock || doubt !== header.quantityDoubt);
       return [...unreadSheetWarnings(table), ...others, ...(unread.length > 0 ? [warning] : [])];
     },
-    questions: [],
+    questions() {
+      // Staff may well hide the column `as exported`, which is not meant for people.
+      const places = [...used, ...(shopRows?.columnIndexesRead ?? [])].filter(
+        (i) => i !== header.columns.get("exported"),
+      );
+      return unanswered(job, [hiddenSheetQuestion(table), hiddenColumnsQuestion(table, new Set(places))]);
+    },
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
     mayHaveTotals:
@@ -305,18 +294,28 @@ function quantityMeaningByLocation(
   return (location) => byStore.get(nameKey(location)) ?? main;
 }
 
+/** Whether some row has another location than `default`. Bazaar's count sheet of a market without locations has none. */
+async function namesOtherPlace(
+  records: PausableIterable<TableRecord>,
+  { columns }: TableHeader,
+): Promise<boolean> {
+  for (const record of records)
+    if (record === yieldPoint) await setImmediate();
+    else if (record.cells[columns.get("location") ?? -1] !== defaultLocation) return true;
+  return false;
+}
+
 /** Whether some item appears in several rows, which suggests that the file has one row per item and location. */
 async function hasRepeatedItems(
   records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
-  pause: () => Promise<void>,
 ): Promise<boolean> {
   const places = (["sku", "name", "product", "options"] as const).flatMap(
     (column) => columns.get(column) ?? [],
   );
   const items = new Set<string>();
   let repeats = false;
-  await visitRecords(records, pause, ({ cells }) => {
+  await visitRecords(records, ({ cells }) => {
     if (repeats || items.size > requestLimits.itemsMax) return;
     const item = foldName(places.map((place) => cells[place] ?? "").join("\n")).trim();
     repeats = items.has(item);
@@ -336,23 +335,25 @@ function dropLocationColumn(header: TableHeader, changesStock: boolean): TableHe
   // Units that are counted at a new location would come on top of those that the market has.
   const advice = changesStock
     ? ""
-    : ` If it names stores and not shelves, add them with ${columnFlag("location", heading)}.`;
-  const doubt = `${JSON.stringify(heading)} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
+    : phrase` If it names stores and not shelves, add them with ${useColumn("location", heading)}.`;
+  const doubt = finding(
+    "unread-column",
+  )`${{ heading }} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
   return { ...header, columns, doubts: [...header.doubts, doubt] };
 }
 
 function locationProblem(
   { line, columns, stores }: TableHeader,
   { location }: ItemFileOptions,
-): FileProblem | undefined {
+): Finding | undefined {
   if (columns.has("exported") && (location !== undefined || columns.has("location")))
-    return {
+    return finding(
+      "wrong-option",
       line,
-      problem: `In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? `the column of locations with ${columnFlag("location", "")}` : "--location"}, or delete the column "as exported".`,
-    };
+    )`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${useColumn("location", "")}` : without("location")}, or delete the column "as exported".`;
   if (location === undefined || stores.length === 0 || columns.has("quantity")) return undefined;
-  return {
+  return finding(
+    "wrong-option",
     line,
-    problem: `The file has a column for each location. Leave out --location, or choose one column with ${columnFlag("quantity")}.`,
-  };
+  )`The file has a column for each location. Leave out ${without("location")}, or choose one column with ${useColumn("quantity")}.`;
 }

@@ -1,11 +1,19 @@
 /** Merges the rows of a file that has one row per item and location. An item's rows need not be adjacent. */
+
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { useJob } from "../findings/remedies.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 
 /** Bounds the cost of merging. A shop system may have more locations than a market. */
 const notStockedMax = 2_000;
+
+/** The fields that belong to one row or location, or that are compared separately. All others must agree. */
+const fieldsThatMayDiffer: ReadonlySet<string> = new Set<keyof ItemFileRow>([
+  ...(["line", "invalid", "name", "quantity", "stocks", "committed", "notStockedAt"] as const),
+  ...(["variant", "statedOptions", "otherName", "bin", "binLocation", "labels", "unit"] as const),
+]);
 
 const repeatedQuantity = "has a quantity at the same location";
 
@@ -15,7 +23,7 @@ export class LocationRowMerger {
   readonly #rowIndexBySku = new Map<string, number>();
   readonly #rowIndexByName = new Map<string, number>();
 
-  add(row: ItemFileRow): FileProblem | undefined {
+  add(row: ItemFileRow): Finding | undefined {
     const { line, sku, name } = row;
     const key = foldName(name ?? "");
     const index =
@@ -26,15 +34,15 @@ export class LocationRowMerger {
     const joined = before === undefined ? row : mergeRows(before, row);
     const advice =
       joined !== repeatedQuantity
-        ? "Correct or delete one of them."
+        ? phrase`Correct or delete one of them.`
         : row.source
-          ? "Write all of its units at that location in one row."
-          : "To add up the bins of existing items, use `bazaar count`. Otherwise write all of its units at that location in one row.";
+          ? phrase`Write all of its units at that location in one row.`
+          : phrase`To add up the bins of existing items, use ${useJob("count")}. Otherwise write all of its units at that location in one row.`;
     if (typeof joined === "string")
-      return {
+      return finding(
+        "repeated-item",
         line,
-        problem: `Line ${before?.line} is about the same item, and ${joined}. ${advice}`,
-      };
+      )`Line ${before?.line} is about the same item, and ${joined}. ${advice}`;
     this.rows[index] = joined;
     if (sku !== undefined) this.#rowIndexBySku.set(sku, index);
     if (name !== undefined) this.#rowIndexByName.set(key, index);
@@ -43,28 +51,14 @@ export class LocationRowMerger {
 }
 
 /**
- * Merges two rows of the same item. If they conflict, it returns a phrase for the error message, such as "differs in
+ * Merges two rows of the same item. If they conflict, it returns a phrase for the finding, such as "differs in
  * the name".
  */
 function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
-  const {
-    line: _,
-    invalid: _invalid,
-    name,
-    quantity,
-    stocks = [],
-    committed,
-    notStockedAt,
-    variant: _variant,
-    otherName: _otherName,
-    bin: _bin,
-    binLocation: _binLocation,
-    labels: _labels,
-    ...values
-  } = row;
+  const { name, quantity, stocks = [], committed, notStockedAt } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
-  for (const [field, value] of Object.entries(values)) {
-    const known = first[field as keyof typeof values];
+  for (const [field, value] of Object.entries(row)) {
+    const known = fieldsThatMayDiffer.has(field) ? undefined : first[field as keyof ItemFileRow];
     if (known !== undefined && JSON.stringify(known) !== JSON.stringify(value))
       return `differs in the ${field === "priceMinor" ? "price" : field}`;
   }

@@ -1,6 +1,8 @@
 /** Finds every column that could be the quantity of a delivery or a count, and compares them row by row. */
+
 import { cellText } from "../cells/cell-text.ts";
 import { type DecimalMark, readInteger, readNumber, stripNumberFormatting } from "../cells/numbers.ts";
+import type { Job } from "../findings/job.ts";
 import { dataRecords, visitRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
@@ -15,7 +17,7 @@ import {
   suggestsUnits,
 } from "./columns/stock-headings.ts";
 import { namesItem } from "./stock-rows.ts";
-import { isExport, quantityPlaces, type TableHeader, type TablePurpose } from "./table-header.ts";
+import { isExport, quantityPlaces, type TableHeader } from "./table-header.ts";
 import { detectTableLayout } from "./table-layout.ts";
 
 export interface QuantityCandidate {
@@ -43,14 +45,13 @@ export function unitsIn(cell: string, mark: DecimalMark = "."): number | undefin
 /** Returns the columns that nothing rules out, each as a candidate's `places`. The header's own quantity is first. */
 export async function findCandidatePlaces(
   { bytes, encoding, header }: FoundTable<TableHeader>,
-  { currency, job }: TablePurpose & { readonly currency: string },
-  pause: () => Promise<void>,
+  { currency, job }: { readonly currency: string; readonly job: Job },
 ): Promise<(readonly number[])[]> {
   const { headings, columns, shop } = header;
   const heading = (i: number): string => headings[i] ?? "";
   const [filled, numeric] = [new Set<number>(), new Set<number>()];
   const named = new Set(headings.flatMap((one, i) => (suggestsUnits(one) ? i : [])));
-  await visitRecords(dataRecords(bytes, encoding, header), pause, ({ cells }) => {
+  await visitRecords(dataRecords(bytes, encoding, header), ({ cells }) => {
     if (!namesItem(cells, header)) return;
     for (const [i, cell] of cells.entries()) {
       if (cell === "" || numeric.has(i)) continue;
@@ -70,7 +71,7 @@ export async function findCandidatePlaces(
   const saysResult = (i: number): boolean => saysCounted(heading(i)) || saysDelivered(heading(i));
   // Any empty column of a count sheet may be the one to fill in, unless another says that it has the count.
   const empty = new Set(
-    job === "count" && !isExport(header)
+    job.kind === "count" && job.isNamed && !isExport(header)
       ? headings.flatMap((one, i) => (one === "" || filled.has(i) || isPlaceHeading(one) ? [] : i))
       : [],
   );
@@ -100,8 +101,7 @@ function moneyIn(cell = ""): number {
 export async function compareCandidates(
   { bytes, encoding, header, sheet }: FoundTable<TableHeader>,
   columns: readonly (readonly number[])[],
-  { isDelivery, decimalMark }: { readonly isDelivery?: boolean; readonly decimalMark?: DecimalMark },
-  pause: () => Promise<void>,
+  { job, decimalMark }: { readonly job: Job; readonly decimalMark?: DecimalMark },
 ): Promise<readonly QuantityCandidate[]> {
   const { headings } = header;
   const all = columns.slice(0, candidatesMax).map(
@@ -119,13 +119,13 @@ export async function compareCandidates(
       isAmountHeading(heading) && !suggestsUnits(heading) && places[0] !== quantityPlaces(header)[0],
   );
   const [multiples, fractional] = [new Set(amounts), new Set<QuantityCandidate>()];
-  await visitRecords(dataRecords(bytes, encoding, header), pause, ({ line, cells }) => {
+  await visitRecords(dataRecords(bytes, encoding, header), ({ line, cells }) => {
     if (!namesItem(cells, header)) return;
     const row = new Map<QuantityCandidate, string>();
     for (const one of all) {
       // A blank adds as little to a delivery as 0 does. In a count, only 0 empties the stock.
       const values = one.places.map((i) =>
-        cells[i] ? (unitsIn(cells[i], decimalMark) ?? cells[i]) : isDelivery ? 0 : "",
+        cells[i] ? (unitsIn(cells[i], decimalMark) ?? cells[i]) : job.kind === "receive" ? 0 : "",
       );
       const units = values.reduce<number>(
         (sum, value) => sum + (typeof value === "number" ? Math.max(value, 0) : 0),

@@ -1,6 +1,7 @@
 /** Reads an item import file into short strings that tests can compare at a glance. */
 
 import { writePairs } from "../cells/pair-list.ts";
+import { Finding } from "../findings/finding.ts";
 import { yieldPoint } from "../read/data-records.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
@@ -13,12 +14,15 @@ export interface FileSummary {
   readonly warnings: readonly string[];
 }
 
+/** A job that the request only implies, or one that it names if there are `answers`. */
+export const testJob = (kind: JobKind = "edit", answers?: Record<string, string>): Job => ({ kind, isNamed: answers !== undefined, answers: new Map(Object.entries(answers ?? {})) });
+
 export const collectRows = (file: ItemFile): FileRow[] =>
   [...file.rows()].filter((row) => row !== yieldPoint);
 
 function formatRow(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];
-  if ("problem" in row) return [`${row.line ?? "file"}: ${row.problem}`];
+  if (row instanceof Finding) return [`${row.details.line ?? "file"}: ${row.words.message}`];
   const {
     name,
     sku,
@@ -48,9 +52,9 @@ export async function summarizeFile(
   options: Partial<ItemFileOptions> = {},
 ): Promise<FileSummary> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
-  const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, ...options }, async () => {});
-  if ("problem" in opened) return { rows: formatRow(opened), warnings: [] };
+  const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, job: testJob(), ...options });
+  if (opened instanceof Finding) return { rows: formatRow(opened), warnings: [] };
   const rows = collectRows(opened).flatMap(formatRow);
-  const notes = opened.notes.warnings().map(({ line, warning }) => `${line}: ${warning}`);
-  return { format: opened.shop?.name, sheet: opened.sheet, rows, warnings: [...opened.doubts, ...notes] };
+  const notes = opened.notes.warnings().map(({ details, words }) => `${details.line}: ${words.message}`);
+  return { format: opened.shop?.name, sheet: opened.table.sheet?.name, rows, warnings: [...opened.doubts.map(({ words }) => words.message), ...notes] };
 }

@@ -1,6 +1,7 @@
 /** Refuses a file with more items than a market can have, before any row is kept or compared. */
+import { setImmediate } from "node:timers/promises";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { type PausableIterable, yieldPoint } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -19,20 +20,19 @@ export async function rowLimitProblem(
   bytes: Uint8Array,
   records: PausableIterable<TableRecord>,
   { columns }: TableHeader,
-  pause: () => Promise<void>,
-): Promise<FileProblem | undefined> {
+): Promise<Finding | undefined> {
   if (!lineEndBytes.some((byte) => hasTooManyLines(byte, bytes))) return undefined;
   const places = (["sku", "name", "product"] as const).flatMap((column) => columns.get(column) ?? []);
   const items = new Set<string>();
   let count = 0;
   for (const record of records) {
-    if (record === yieldPoint) await pause();
+    if (record === yieldPoint) await setImmediate();
     else if (columns.has("location")) count = items.add(places.map((i) => record.cells[i]).join("\n")).size;
     else count++;
     if (count > itemsMax)
-      return {
-        problem: `The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`,
-      };
+      return finding(
+        "too-large",
+      )`The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`;
   }
   return undefined;
 }

@@ -2,12 +2,14 @@
  * Converts the records of a shop platform's export to item cells. Such platforms allow things that a market does not:
  * long names, names of only digits, and two items with the same name or sku. Those texts are changed, with a warning.
  */
+
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { corruptedTextPattern } from "../cells/cell-text.ts";
 import { htmlToPlainText, shortenText } from "../cells/fitted-text.ts";
 import { writePairs } from "../cells/pair-list.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
@@ -51,7 +53,9 @@ class UniqueNames {
     const isDigits = /^\d+$/.test(name);
     if (hint === "" || (this.#ownerByName.get(key) === owner && !isDigits)) return name;
     note(
-      `The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
+      finding(
+        "adjusted-value",
+      )`The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
     );
     return appendCodeToName(name, hint, note);
   }
@@ -196,11 +200,11 @@ export class ShopRowConverter {
     const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
-      note("The sku is also used by an earlier row, so this item gets no sku.");
+      note(finding("adjusted-value")`The sku is also used by an earlier row, so this item gets no sku.`);
       cells.sku = "";
     }
     if ([...(cells.sku ?? "")].length > requestLimits.skuCodePoints) {
-      note("The sku is too long, so this item gets no sku.");
+      note(finding("adjusted-value")`The sku is too long, so this item gets no sku.`);
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
@@ -232,7 +236,8 @@ export class ShopRowConverter {
   ): { readonly name: string; readonly coded?: ItemAndProductNames } {
     const plain = shortenWithWarning(cleanCellText(given), "name", note);
     const product = this.#productNames.assignUniqueName(plain, productId, productId, note);
-    if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
+    if (all.length > optionsPerItem)
+      note(finding("adjusted-value")`Only the first ${optionsPerItem} options are kept.`);
     const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
       name: shortenWithWarning(cleanCellText(name), "option", note),
       value: shortenWithWarning(cleanCellText(value), "option", note),
@@ -260,7 +265,7 @@ export class ShopRowConverter {
       };
     const title = shortenWithWarning(this.#lastDescription.text, "title", note);
     if (!corruptedTextPattern.test(title)) return title;
-    note("The description is left out, because a wrong encoding has damaged it.");
+    note(finding("adjusted-value")`The description is left out, because a wrong encoding has damaged it.`);
     return "";
   }
 }

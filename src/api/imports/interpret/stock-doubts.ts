@@ -2,8 +2,33 @@
  * The doubts about what a file means for the stock. Each is found in one place: a job asks it as a question, and an
  * import without a job reports it as a warning.
  */
-import type { Doubt } from "../findings/file-problem.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
+import { parseExportedCell } from "./columns/exported-item.ts";
+import { readInteger } from "../cells/numbers.ts";
+import { dataRecords } from "../read/data-records.ts";
+import { visitRecords } from "../read/data-records.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
+import { useJob } from "../findings/remedies.ts";
+import { namesDocument } from "./columns/stock-headings.ts";
+import { saysCounted } from "./columns/stock-headings.ts";
+import { saysDelivered } from "./columns/stock-headings.ts";
+import { isPriceHeading } from "./columns/stock-headings.ts";
+import { isLineAmountHeading } from "./columns/stock-headings.ts";
+import { isExport } from "./table-header.ts";
+import { saysStock } from "./columns/stock-headings.ts";
+import { finding } from "../findings/finding.ts";
+import { repairAdvice } from "../read/hidden-parts.ts";
+import { phrase } from "../findings/finding.ts";
+import { formatUnits } from "../read/hidden-parts.ts";
+import { candidatesMax } from "./quantity-candidates.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
+import type { TableHeader } from "./table-header.ts";
+import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
+import { Finding } from "../findings/finding.ts";
+import type { QuantityCandidate } from "./quantity-candidates.ts";
 import type { FoundTable } from "../read/found-table.ts";
+import type { Job } from "../findings/job.ts";
 import { listHeadings } from "./columns/column-choice.ts";
 import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import {
@@ -17,46 +42,16 @@ import {
 import { candidatesMax, type QuantityCandidate } from "./quantity-candidates.ts";
 import { isExport, type StockJob, type TableHeader } from "./table-header.ts";
 
-/** The user's answers: the `VALUE` of each `ID=VALUE`, by its `ID`. */
-export type Answers = ReadonlyMap<string, string>;
+type StockJob = "receive" | "count";
 
-export const unanswered = (doubts: readonly (Doubt | undefined)[], answers: Answers = new Map()): Doubt[] => {
-  const given = Array.from(answers, (pair) => pair.join("="));
-  return doubts.flatMap((doubt) =>
-    !doubt || doubt.choices?.some(({ answer }) => given.includes(answer)) ? [] : doubt,
-  );
-};
-
-const formatUnits = (units: number): string => `${units} ${units === 1 ? "unit" : "units"}`;
-
-/** Receiving a delivery again under another name would add its units twice. */
-export const remedies = {
-  receive: "If that is wrong and the units were added, correct the stock by the difference.",
-  count: "If that is wrong, use `bazaar count` with the right units of each changed item.",
-  edit: "To leave them out, import a copy of the visible rows.",
-} as const;
-
-/** `candidates` are the columns that may be read. An edit has none, because every cell of a hidden row matters to it. */
-export function hiddenDoubt(
-  job: StockJob | "edit",
-  { sheet, header }: FoundTable,
+/** Asks about hidden rows if they have a quantity in one of the columns that may be read. */
+export function hiddenUnitsQuestion(
+  job: Job,
+  table: FoundTable,
   candidates: readonly QuantityCandidate[],
-): Doubt | undefined {
-  const line = [...(sheet?.hiddenLines ?? [])].find((one) => one > header.line);
-  const matters = job === "edit" || candidates.some(({ hiddenUnits }) => hiddenUnits !== undefined);
-  if (line === undefined || !matters) return undefined;
-  const only = candidates.length === 1 ? candidates[0] : undefined;
-  const hidden = only?.hiddenUnits ?? 0;
-  const rows = only ? `${formatUnits(hidden)} in hidden rows` : "hidden rows";
-  return {
-    line,
-    problem: `The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`,
-    choices: [
-      { answer: "hidden=skip", label: "Only the visible rows", ...(only && { units: only.units - hidden }) },
-      { answer: "hidden=read", label: "The hidden rows too", ...(only && { units: only.units }) },
-    ],
-    warning: `This import includes ${rows}. ${remedies[job]}`,
-  };
+): Finding | undefined {
+  if (candidates.every(({ hiddenUnits }) => hiddenUnits === undefined)) return undefined;
+  return hiddenRowsQuestion(job, table, candidates.length === 1 ? candidates[0] : undefined);
 }
 
 /** How an answer names a candidate: by its heading if that is unambiguous, and otherwise by its column's number. */
@@ -88,7 +83,7 @@ export function quantityDoubt(
   job: StockJob,
   header: TableHeader,
   candidates: readonly QuantityCandidate[],
-): Doubt {
+): Finding {
   const choices = candidates.map((one) => {
     const name = candidateName(one, header);
     const numbered = `${one.heading.slice(0, 100).replace(/\s+/g, " ")} (column ${name})`.trim();
@@ -97,28 +92,19 @@ export function quantityDoubt(
   });
   const totals = choices.map(({ label, units }) => `${JSON.stringify(label)} has ${formatUnits(units)}`);
   const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;
-  return {
-    line: header.line,
-    problem: `Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`,
-    choices,
-    warning: `This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${remedies[job]}`,
-  };
+  const unasked = phrase`This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${repairAdvice[job]}`;
+  return finding(
+    "quantity-column",
+    header.line,
+  )`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`.with(
+    { choices, unasked },
+  );
 }
 
 const jobs = {
-  edit: { file: "a list of items", action: "edit the items", effect: "edits the items", command: "import" },
-  receive: {
-    file: "a delivery",
-    action: "add its units to the stock",
-    effect: "adds to the stock",
-    command: "receive",
-  },
-  count: {
-    file: "a count of the stock",
-    action: "replace the stock",
-    effect: "replaces the stock",
-    command: "count",
-  },
+  edit: { file: "a list of items", action: "edit the items", effect: "edits the items" },
+  receive: { file: "a delivery", action: "add its units to the stock", effect: "adds to the stock" },
+  count: { file: "a count of the stock", action: "replace the stock", effect: "replaces the stock" },
 } as const;
 
 /** The heading of the lines' amounts, if the table has a quantity, a price and an amount, as an invoice does. */
@@ -135,7 +121,7 @@ export function jobDoubt(
   job: keyof typeof jobs,
   { header, sheet }: FoundTable<TableHeader>,
   read: readonly string[],
-): Doubt | undefined {
+): Finding | undefined {
   const byQuantity = {
     receive: read.find(saysDelivered) ?? (job === "receive" ? undefined : invoiceAmountHeading(header)),
     count: read.find(
@@ -159,16 +145,58 @@ export function jobDoubt(
   const other = (["receive", "count", "edit"] as const).find((one) => signs?.[one] !== undefined);
   if (other === undefined) return undefined;
   const text = signs?.[other] ?? "";
-  const sign = `The ${header.headings.includes(text) ? "column" : "title"} ${listHeadings([text])} suggests ${jobs[other].file}`;
-  const advice = `To ${jobs[other].action}, use \`bazaar ${jobs[other].command}\`.`;
+  const sign = phrase`The ${header.headings.includes(text) ? "column" : "title"} ${{ sign: [text] }} suggests ${jobs[other].file}`;
+  const advice = phrase`To ${jobs[other].action}, use ${useJob(other)}.`;
   // Once a delivery has replaced the stock, receiving it would add its units to the wrong number.
   const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";
   // An export's quantities are the units for sale, so a count would deduct the reserved units again.
   const caution = other === "edit" ? " If so, first empty the quantities that you did not count." : "";
-  return {
-    line: header.line,
-    problem: `${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`,
+  return finding(
+    "other-job",
+    header.line,
+  )`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
     choices: [{ answer: `job=${job}`, label: `Yes, ${jobs[job].action}` }],
-    warning: `${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
-  };
+    unasked: phrase`${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
+  });
+}
+
+/**
+ * Asks which column of Bazaar's export has the count. Its `quantity` leaves out the committed units, so staff may have
+ * typed the count under `on hand read-only`, or confirmed it there by changing nothing.
+ */
+export async function editedOnHandQuestion(
+  { bytes, encoding, header }: FoundTable<TableHeader>,
+  read: QuantityCandidate,
+): Promise<Finding | undefined> {
+  const { headings, columns, stores } = header;
+  const [committed = -1, onHand = -1] = readOnlyStockHeadings.map((one) => headings.indexOf(one));
+  if (onHand < 0 || read.places.includes(onHand)) return undefined;
+  const locations = read.places.map((i) => stores.find(({ place }) => place === i)?.name ?? defaultLocation);
+  let line: number | undefined;
+  await visitRecords(dataRecords(bytes, encoding, header), (record) => {
+    const units = (place: number): number | undefined => readInteger(record.cells[place] ?? "");
+    const exported = parseExportedCell(record.cells[columns.get("exported") ?? -1] ?? "");
+    const before = locations.map(
+      (location, i) => exported?.stockAt(location).quantity ?? units(read.places[i] ?? -1) ?? 0,
+    );
+    const isUnedited = read.places.every((place, i) => (units(place) ?? 0) === before[i]);
+    const expected = sum(before) + (isUnedited ? 0 : (units(committed) ?? 0));
+    if ((units(onHand) ?? expected) !== expected) line ??= record.line;
+  });
+  if (line === undefined) return undefined;
+  const heading = headings[onHand] ?? "";
+  const choices = [
+    { answer: `quantity=${candidateName(read, header)}`, label: "The quantities are the count" },
+  ];
+  // That column sums up all locations, so it is a count only if there is one.
+  if (stores.length === 0)
+    choices.unshift({ answer: `quantity=${heading}`, label: `${heading} is the count` });
+  const differs = phrase`The column ${{ heading }} differs from the quantities, which leave out held and committed units.`;
+  return finding(
+    "edited-on-hand",
+    line,
+  )`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with({
+    choices,
+    unasked: phrase`${differs} This import ignores that column. ${repairAdvice.count}`,
+  });
 }

@@ -1,30 +1,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Finding } from "../findings/finding.ts";
 import { buildWorkbook, sheetXml } from "../read/xlsx/workbook.test-support.ts";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { collectRows } from "./read-file.test-support.ts";
 import { openStockFile } from "./stock-file.ts";
-import type { StockJob } from "./table-header.ts";
 
 type File = string | Uint8Array;
 
 const market = { currency: "USD", decimals: 2 };
-const pause = async (): Promise<void> => {};
+
 const bytesOf = (file: File): Uint8Array =>
   typeof file === "string" ? Buffer.from(file.replaceAll(" / ", "\n")) : file;
 
-async function open(job: StockJob, file: File, answers: Record<string, string> = {}) {
-  const opened = await openStockFile(
-    bytesOf(file),
-    { ...market, job, answers: new Map(Object.entries(answers)) },
-    pause,
-  );
-  assert.ok(!("problem" in opened), JSON.stringify(opened));
+async function open(job: JobKind, file: File, answers: Record<string, string> = {}) {
+  const opened = await openStockFile(bytesOf(file), {
+    ...market,
+    job: testJob(job, answers),
+  });
+  assert.ok(!(opened instanceof Finding), JSON.stringify(opened));
   const readings = [];
   for (const read of opened.readings) {
     const reading = await read();
     readings.push(
-      "problem" in reading
+      reading instanceof Finding
         ? [reading]
         : collectRows(reading).flatMap((row) => ("isSkipped" in row ? [] : row)),
     );
@@ -33,19 +32,19 @@ async function open(job: StockJob, file: File, answers: Record<string, string> =
 }
 
 /** The choices that are offered, each with its units, or else the rows that are read. */
-async function outcome(job: StockJob, file: File, answers?: Record<string, string>): Promise<string> {
+async function outcome(job: JobKind, file: File, answers?: Record<string, string>): Promise<string> {
   const { questions, readings } = await open(job, file, answers);
   const words = (...parts: unknown[]): string => parts.filter((part) => part !== undefined).join(" ");
   if (questions.length > 0)
     return questions
-      .flatMap(({ choices }) => choices?.map(({ answer, units }) => words(answer, units)) ?? "refused")
+      .flatMap(({ details }) => details.choices?.map(({ answer, units }) => words(answer, units)) ?? "refused")
       .join("; ");
   assert.equal(readings.length, 1);
   return readings
     .flat()
     .map((row) =>
-      "problem" in row
-        ? `line ${row.line} refused`
+      row instanceof Finding
+        ? `line ${row.details.line} refused`
         : words(
             row.sku ?? row.name,
             row.bin,
@@ -59,14 +58,14 @@ async function outcome(job: StockJob, file: File, answers?: Record<string, strin
 }
 
 async function warnings(file: File, options: Partial<ItemFileOptions>): Promise<string> {
-  const opened = await openItemFile(bytesOf(file), { ...market, ...options }, pause);
-  assert.ok(!("problem" in opened));
-  return [...opened.questions.map(({ warning }) => warning), ...opened.doubts].join("\n");
+  const opened = await openItemFile(bytesOf(file), { ...market, job: testJob(), ...options });
+  assert.ok(!(opened instanceof Finding));
+  return [...opened.questions(), ...opened.doubts].map(({ details, words }) => (details.unasked ?? words).message).join("\n");
 }
 
 const note = "SKU,Quantity,Ship Qty,Backorder / M,10,6,4";
 
-type Case = readonly [job: StockJob, file: string, outcome: string, answers?: Record<string, string>];
+type Case = readonly [job: JobKind, file: string, outcome: string, answers?: Record<string, string>];
 
 const cases: Record<string, readonly Case[]> = {
   "an ordinary file needs no answer, and gives neither prices nor texts": [
@@ -180,7 +179,7 @@ test("hidden rows are a question, and a warning in an import", async () => {
   assert.equal(await outcome("receive", file), "hidden=skip 6; hidden=read 156");
   assert.equal(await outcome("receive", file, { hidden: "skip" }), "M 6");
   assert.equal(await outcome("count", file, { hidden: "read" }), "C 150; M 6");
-  assert.match(await warnings(file, { isDelivery: true }), /includes 150 units in hidden rows/);
+  assert.match(await warnings(file, { job: testJob("receive") }), /includes 150 units in hidden rows/);
   const bins = sheetXml(["SKU,Location,Qty", "M,A,7", "M,B,6"].map((row) => row.split(",")));
   const filtered = buildWorkbook({ Bins: bins.replace('<row r="2"', '$& hidden="1"') });
   assert.equal(await outcome("count", filtered, { hidden: "skip" }), "units=confirm");
@@ -188,10 +187,10 @@ test("hidden rows are a question, and a warning in an import", async () => {
 });
 
 test("an import says what it read in spite of a doubt", async () => {
-  assert.match(await warnings("SKU,Qty,UOM / M,2,Case", { isDelivery: true }), /has the unit "Case"/);
-  assert.match(await warnings(note, { isDelivery: true }), /adds 10 units from "Quantity"; "Ship Qty" has 6/);
+  assert.match(await warnings("SKU,Qty,UOM / M,2,Case", { job: testJob("receive") }), /has the unit "Case"/);
+  assert.match(await warnings(note, { job: testJob("receive") }), /adds 10 units from "Quantity"; "Ship Qty" has 6/);
   assert.match(
-    await warnings("SKU,Quantity,Stock / C,100,93", { setStock: true }),
+    await warnings("SKU,Quantity,Stock / C,100,93", { job: testJob("count") }),
     /^.*100 units from "Quantity"; "Stock" has 93.*$/,
   );
   assert.match(await warnings("SKU,Qty Received,Unit Price / M,12,4.10", {}), /suggests a delivery/);
@@ -206,11 +205,7 @@ test("a market with locations does not ignore the one warehouse that a sheet nam
     [{ hasLocations: true, location: "north" }, 0],
     [{}, 0],
   ] as const) {
-    const opened = await openStockFile(
-      file,
-      { ...market, ...given, job: "count", answers: new Map() },
-      pause,
-    );
+    const opened = await openStockFile(file, { ...market, ...given, job: testJob("count", {}) });
     assert.equal("questions" in opened && opened.questions.length, questions);
   }
 });

@@ -1,18 +1,24 @@
 /** Tells the items' rows of a delivery note or count sheet from its totals and remarks, and reads their bins and labels. */
+
 import { foldName } from "../../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { totalLabelPattern } from "../cells/total-words.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import { type ItemFileRow, textCharactersMax } from "./columns/item-row.ts";
-import { isCodeHeading, isPlaceHeading } from "./columns/stock-headings.ts";
-import { quantityPlaces, type TableHeader } from "./table-header.ts";
+import {
+  isCodeHeading,
+  isPlaceHeading,
+  isSingleUnit,
+  isUnitHeading,
+  saysPacks,
+} from "./columns/stock-headings.ts";
+import { isExport, quantityPlaces, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
-export type RowLabeler = (cells: Cells) => Pick<ItemFileRow, "bin" | "binLocation" | "labels">;
-export type RowSkipper = (
-  cells: Cells,
-) => { readonly skipped: string } | { readonly problem: string } | undefined;
+export type RowLabeler = (cells: Cells) => Pick<ItemFileRow, "bin" | "binLocation" | "labels" | "unit">;
+export type RowSkipper = (cells: Cells) => { readonly skipped: string } | Finding | undefined;
 
 /** Bounds the work for each row. Further columns of bins or labels are not read. */
 const columnsMax = 8;
@@ -26,7 +32,7 @@ export function namesItem(cells: Cells, header: TableHeader): boolean {
   return header.shop !== undefined || (item !== "" && !totalLabelPattern.test(item));
 }
 
-/** Returns a function that reads a row's bin and labels. The sku is the first label, and the name the next. */
+/** Returns a function that reads a row's bin, unit and labels. The sku is the first label, and the name the next. */
 export function createRowLabeler(
   header: TableHeader,
   { currency, location }: { readonly currency: string; readonly location?: string | undefined },
@@ -37,6 +43,7 @@ export function createRowLabeler(
   const where = (test: (heading: string, place: number) => boolean): number[] =>
     headings.flatMap((heading, i) => (!taken.includes(i) && test(heading, i) ? i : [])).slice(0, columnsMax);
   const bins = where(isPlaceHeading);
+  const units = isExport(header) ? [] : where(isUnitHeading);
   const others = where(
     (heading) =>
       ["sku", "name", "title"].includes(meaningOf(heading)?.column ?? "") || isCodeHeading(heading),
@@ -50,6 +57,7 @@ export function createRowLabeler(
     const filled = header.shop ? [] : names.filter((i) => cells[i]);
     return {
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
+      unit: units.map(text).find((unit) => !isSingleUnit(unit) && !saysPacks(unit)),
       labels: filled.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
     };
   };
@@ -79,10 +87,9 @@ export function createRowSkipper(header: TableHeader, isDelivery: boolean): RowS
       return { skipped: "it is the sum of rows above" };
     }
     if (saysTotal && (units > 0 || !isItem))
-      return {
-        problem:
-          "This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.",
-      };
+      return finding(
+        "total-row",
+      )`This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.`;
     ofItem = item === lastItem ? ofItem + units : units;
     all += units;
     section += units;

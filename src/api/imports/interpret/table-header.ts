@@ -1,15 +1,12 @@
 /** Finds the heading row of a table of items, and decides what its columns mean. */
 
-import { type FileProblem, headingsToOffer } from "../findings/file-problem.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { isStockJob } from "../findings/job.ts";
 import type { TableKind } from "../read/found-table.ts";
 import { findHeadingRow, type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
 import { readRecords } from "../read/table-records.ts";
-import {
-  type ColumnChoice,
-  chooseColumns,
-  findBareOptionColumn,
-  listHeadings,
-} from "./columns/column-choice.ts";
+import { type ColumnChoice, chooseColumns, findBareOptionColumn } from "./columns/column-choice.ts";
 import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-columns.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
@@ -17,7 +14,7 @@ import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
 import { isBarcodeHeading, meaningsInStockFile } from "./columns/stock-headings.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
-import { columnFlag, findHeadingIndexes, type UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { findHeadingIndexes, type UserColumnMapping, useColumn } from "./columns/user-column-mapping.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice, HeadingRow {
@@ -41,19 +38,6 @@ export const quantityPlaces = ({ columns, stores }: TableHeader): number[] =>
 export const isExport = ({ shop, headings }: TableHeader): boolean =>
   shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
 
-/** What a table is read for. */
-export interface TablePurpose {
-  /** Set if the file lists delivered units. Each row then stands alone, and an item may have several. */
-  readonly isDelivery?: boolean;
-  /** The job that the user has named. `openStockFile` reads the files of `receive` and `count`. */
-  readonly job?: "edit" | StockJob | undefined;
-}
-
-export type StockJob = "receive" | "count";
-
-/** Whether a job changes nothing but stock. */
-export const isStockJob = (job: TablePurpose["job"]): job is StockJob => job === "receive" || job === "count";
-
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
 const sampleRowCount = 500;
 
@@ -66,10 +50,10 @@ function findHeader(
   currency: string,
   named: UserColumnMapping,
   isSheet: boolean,
-  purpose: TablePurpose,
-): TableHeader | FileProblem {
-  const { isDelivery = false } = purpose;
-  const isStock = isStockJob(purpose.job);
+  job: Job,
+): TableHeader | Finding {
+  const isDelivery = job.kind === "receive";
+  const isStock = isStockJob(job);
   const meaningOf = createHeadingRecognizer(currency);
   const adjust = isStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
   const meaningsOf = (headings: readonly string[]) =>
@@ -84,10 +68,11 @@ function findHeader(
     return recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
   });
   if (best === undefined)
-    return {
-      problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${columnFlag("name")}.`,
-      headings: headingsToOffer(widest),
-    };
+    return finding(
+      "missing-column",
+    )`No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${useColumn("name")}.`.offering(
+      widest,
+    );
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
   const above: (readonly string[])[] = [];
@@ -116,12 +101,12 @@ function findHeader(
   }
   const known = shop && knownColumnIndexes(shop, named);
   let choice = chooseColumns({ headings, meanings, rows }, others, known);
-  if (typeof choice === "string" && isStock) {
+  if (choice instanceof Finding && isStock) {
     // A barcode beside an item number is only a label, which must not name another item.
     const rest = meanings.map((meaning, i) => (isBarcodeHeading(headings[i] ?? "") ? undefined : meaning));
     choice = chooseColumns({ headings, meanings: rest, rows }, others, known);
   }
-  if (typeof choice === "string") return { line, problem: choice, headings: headingsToOffer(headings) };
+  if (choice instanceof Finding) return choice.at(line).offering(headings);
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
   const restrictions =
@@ -141,15 +126,10 @@ function findHeader(
  * Describes tables of items. A shop platform's export scores 3, and a table with several known columns 2. Category lists
  * and instructions score less.
  */
-export const itemTables = (
-  currency: string,
-  named: UserColumnMapping,
-  purpose: TablePurpose = {},
-): TableKind<TableHeader> => ({
-  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, purpose),
+export const itemTables = (currency: string, named: UserColumnMapping, job: Job): TableKind<TableHeader> => ({
+  findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, job),
   score: ({ shop, columns, stores }) => (shop === undefined ? Math.min(2, columns.size + stores.length) : 3),
-  severalSheetsProblem: (names) =>
-    `Several sheets may have the items: ${listHeadings(names)}. Choose one, as in --sheet ${JSON.stringify(names[0])}.`,
+  needsOneSheet: true,
 });
 
 /**

@@ -1,15 +1,17 @@
 /** Doubts the numbers in the quantity's column if the rest of the sheet says that they are not the units on the shelf. */
+
 import { foldName } from "../../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
-import type { Doubt } from "../findings/file-problem.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { listHeadings } from "../findings/quote-cell-text.ts";
 import { dataRecords, visitRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
-import { listHeadings } from "./columns/column-choice.ts";
+import { repairAdvice } from "../read/hidden-parts.ts";
 import { isUnitHeading, saysDelivered, saysPacks, saysUndelivered } from "./columns/stock-headings.ts";
 import { unitsIn } from "./quantity-candidates.ts";
-import { remedies } from "./stock-doubts.ts";
 import { itemText, namesItem } from "./stock-rows.ts";
-import { isExport, type StockJob, type TableHeader } from "./table-header.ts";
+import { isExport, type TableHeader } from "./table-header.ts";
 
 const advice = {
   packs: "If you sell the contents singly, write the single units in all such rows.",
@@ -21,9 +23,8 @@ const advice = {
 export async function unitsDoubt(
   { bytes, encoding, header }: FoundTable<TableHeader>,
   places: readonly number[],
-  { job, hasLocations }: { readonly job: StockJob; readonly hasLocations?: boolean },
-  pause: () => Promise<void>,
-): Promise<Doubt | undefined> {
+  { job: { kind: job }, hasLocations }: { readonly job: Job; readonly hasLocations?: boolean },
+): Promise<Finding | undefined> {
   if (isExport(header)) return undefined;
   const { omittedLines, ...whole } = header;
   const { headings, columns } = header;
@@ -34,7 +35,7 @@ export async function unitsDoubt(
   const found: Partial<Record<keyof typeof advice, string>> = {};
   const [visible, hidden] = [new Set<string>(), new Map<string, number>()];
   let section = header.titles.find(saysUndelivered);
-  await visitRecords(dataRecords(bytes, encoding, whole), pause, ({ line, cells }) => {
+  await visitRecords(dataRecords(bytes, encoding, whole), ({ line, cells }) => {
     if (cells.filter(Boolean).length === 1) section ??= cells.find(saysUndelivered);
     if (!namesItem(cells, header) || !places.some((i) => cells[i])) return;
     const hasUnits = places.some((i) => unitsIn(cells[i] ?? "") !== 0);
@@ -55,10 +56,13 @@ export async function unitsDoubt(
   });
   const kinds = Object.keys(found) as (keyof typeof advice)[];
   if (kinds.length === 0) return undefined;
-  return {
-    line: header.line,
-    problem: `${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`,
-    choices: [{ answer: "units=confirm", label: "Yes, read them as they are" }],
-    warning: `${Object.values(found).join(" ")} This import reads the quantities as they are. ${remedies[job]}`,
-  };
+  return finding(
+    "doubtful-units",
+    header.line,
+  )`${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`.with(
+    {
+      choices: [{ answer: "units=confirm", label: "Yes, read them as they are" }],
+      unasked: phrase`${Object.values(found).join(" ")} This import reads the quantities as they are. ${repairAdvice[job]}`,
+    },
+  );
 }

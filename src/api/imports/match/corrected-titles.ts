@@ -6,6 +6,7 @@
  * Similar titles may still be different goods, so the user decides. Every resemblance causes a warning. With
  * `similar=ask`, a likely correction refuses the file with a question instead.
  */
+
 import { setImmediate } from "node:timers/promises";
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
@@ -13,26 +14,26 @@ import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
-import type { FileWarning } from "../findings/warning-collector.ts";
+import { byInterface, useSimilar } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
-import type { FindItems, FindSources } from "./source-lookup.ts";
+import type { MarketLookup } from "./market-lookup.ts";
 import { buildSpellingIndex, type FindSimilarTitle, haveDifferentCodes } from "./spelling-index.ts";
 import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts";
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
-const incompleteComparisonWarning: FileWarning = {
-  warning: `Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`,
-};
+const incompleteComparisonWarning: Finding = finding(
+  "incomplete-check",
+)`Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
 
-const tooManyTitlesProblem: FileProblem = {
-  problem: `The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say --similar new.`,
-};
+const tooManyTitlesProblem: Finding = finding(
+  "too-large",
+)`The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say ${useSimilar("new")}.`;
 
 /** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
 export interface TitleCorrections {
@@ -67,24 +68,24 @@ function hasOtherSourceId({ source, usesPool }: ItemFileRow, stored: ItemSource 
   );
 }
 
-const similarFlagAdvice = "If both are the same, say --similar same. If it is new, say --similar new.";
+const similarFlagAdvice = phrase`If both are the same, say ${useSimilar("same")}. If it is new, say ${useSimilar("new")}.`;
 
-function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): FileProblem {
+function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): Finding {
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
-  return {
-    line: row.line,
-    problem: `${quoteCellText(now)} may be ${quoteCellText(before)} with a corrected title, so its units may count twice. ${similarFlagAdvice}`,
-  };
+  return finding(
+    "similar-title",
+    row.line,
+  )`${{ now }} may be ${{ before }} with a corrected title, so its units may count twice. ${similarFlagAdvice}`;
 }
 
-const similarTitleWarning = ({ row, item }: SimilarPair, advice: string): FileWarning => ({
-  line: row.line,
-  warning: `${quoteCellText(row.name ?? "")} is added beside ${quoteCellText(item.name)}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`,
-});
+const similarTitleWarning = ({ row, item }: SimilarPair, advice: Phrase): Finding =>
+  finding(
+    "possible-duplicate",
+    row.line,
+  )`${{ name: row.name ?? "" }} is added beside ${{ item: item.name }}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`;
 
-const spellingAdvice = "Use the market's spelling, or rename the item first.";
-const similarOptionAdvice =
-  "Say --similar same to read both as one, or --similar ask to be asked first (by HTTP, the parameter similar).";
+const spellingAdvice = phrase`Use the market's spelling, or rename the item first.`;
+const similarOptionAdvice = phrase`Say ${useSimilar("same")} to read both as one, or ${useSimilar("ask")} to be asked first${byInterface(" (by HTTP, the parameter similar)", "")}.`;
 
 /** A key for a variant. It ignores the order of the options, and treats `42.0` and `42` as equal. */
 const variantKey = (product: string, options: readonly Pair[] = []): string =>
@@ -155,43 +156,33 @@ export class TitleCorrectionDetector {
   }
 
   /**
-   * Compares the rows that would add items with the existing items that are not in the file, and returns the warnings
-   * and problems. Returns `undefined` if the items could not be read.
-   *
-   * `findSources` looks up the existing items' ids in the shop system that they came from. Without it, rows that have
-   * such an id cause only warnings.
+   * Compares the rows that would add items with the existing items that are not in the file, and returns the findings.
+   * If the market cannot look up ids of shop systems, rows that have such an id cause only warnings.
    */
-  async check(
-    isInFile: (id: number) => boolean,
-    find: FindItems,
-    findSources: FindSources | undefined,
-  ): Promise<readonly (FileWarning | FileProblem)[] | undefined> {
+  async check(isInFile: (id: number) => boolean, market: MarketLookup): Promise<readonly Finding[]> {
     if (this.#newRowsByTitle.size === 0) return [];
-    const search = await this.#findSimilarPairs(readOmittedItems(isInFile, find));
-    if (search === undefined) return undefined;
+    const search = await this.#findSimilarPairs(readOmittedItems(isInFile, market));
+    const findSources = market.relatives && market.sources;
     const strays = this.#similarRowsMode === "new" ? [] : this.#straySpellings.findStrays();
     const strayLines = new Set(strays.map(({ line }) => line));
     const likenesses = search.likenesses.filter(({ row }) => !strayLines.has(row.line));
     const hasId = ({ row }: SimilarPair): boolean => this.#hasSourceId(row);
     const ids = likenesses.filter(hasId).map(({ item }) => item.id);
     const found = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
-    if (found === undefined) return undefined;
+
     const sources = new Map(found.map(({ item, source }) => [item, source]));
     const isLikely = (one: SimilarPair): boolean =>
       one.degree !== "possible" &&
       !(hasId(one) && (!findSources || hasOtherSourceId(one.row, sources.get(one.item.id))));
-    const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<FileWarning | FileProblem>(
-      (all) => {
-        const likely = all.filter(isLikely);
-        if (likely.length === 0)
-          return all.slice(0, 1).map((one) => similarTitleWarning(one, spellingAdvice));
-        const problem = this.#resolveSimilarItems(likely);
-        if (problem === undefined) return [];
-        return this.#refusesLikelyMatches
-          ? problem
-          : likely.slice(0, 1).map((one) => similarTitleWarning(one, similarOptionAdvice));
-      },
-    );
+    const doubts = [...Map.groupBy(likenesses, ({ row }) => row).values()].flatMap<Finding>((all) => {
+      const likely = all.filter(isLikely);
+      if (likely.length === 0) return all.slice(0, 1).map((one) => similarTitleWarning(one, spellingAdvice));
+      const problem = this.#resolveSimilarItems(likely);
+      if (problem === undefined) return [];
+      return this.#refusesLikelyMatches
+        ? problem
+        : likely.slice(0, 1).map((one) => similarTitleWarning(one, similarOptionAdvice));
+    });
     for (const stray of strays) doubts.push(this.#resolveStraySpelling(stray));
     if (search.isComplete || !(this.#refusesLikelyMatches || this.#lacksSku)) return doubts;
     return [
@@ -204,12 +195,13 @@ export class TitleCorrectionDetector {
     return source !== undefined && !this.#hasNoIds;
   }
 
-  #resolveStraySpelling({ line, stray, usual }: StraySpelling): FileWarning | FileProblem {
+  #resolveStraySpelling({ line, stray, usual }: StraySpelling): Finding {
     if (this.#similarRowsMode === "same") this.corrections.titles.set(nameKey(stray), usual);
-    const doubt = `The file has both ${quoteCellText(stray)} and ${quoteCellText(usual)}, so units may count twice or escape their sale.`;
-    return this.#refusesLikelyMatches
-      ? { line, problem: `${doubt} ${similarFlagAdvice}` }
-      : { line, warning: `${doubt} ${similarOptionAdvice}` };
+    const doubt = phrase`The file has both ${{ stray }} and ${{ usual }}, so units may count twice or escape their sale.`;
+    return finding(
+      "similar-title",
+      line,
+    )`${doubt} ${this.#refusesLikelyMatches ? similarFlagAdvice : similarOptionAdvice}`;
   }
 
   /**
@@ -217,7 +209,7 @@ export class TitleCorrectionDetector {
    * the user has to decide. If the row is accepted as an existing item, records the correction, so that the next pass
    * over the file matches the row and asks nothing.
    */
-  #resolveSimilarItems(all: readonly SimilarPair[]): FileProblem | undefined {
+  #resolveSimilarItems(all: readonly SimilarPair[]): Finding | undefined {
     const certain = all.filter(({ degree }) => degree === "certain");
     const chosen = certain.length === 1 ? certain : all;
     const [first] = chosen;
@@ -229,10 +221,10 @@ export class TitleCorrectionDetector {
       (one) => !isSameName(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
     );
     if (rival !== undefined)
-      return {
-        line: row.line,
-        problem: `${quoteCellText(row.name ?? "")} may be ${quoteCellText(item.name)} or ${quoteCellText(rival.item.name)} with a corrected title. If it is one of them, use the market's spelling. If it is new, say --similar new.`,
-      };
+      return finding(
+        "similar-title",
+        row.line,
+      )`${{ name: row.name ?? "" }} may be ${{ item: item.name }} or ${{ otherItem: rival.item.name }} with a corrected title. If it is one of them, use the market's spelling. If it is new, say ${useSimilar("new")}.`;
     if (chosen === certain || this.#similarRowsMode === "same") {
       for (const { titles } of chosen) if (titles) this.corrections.titles.set(nameKey(titles[0]), titles[1]);
       const product = productNameOf(item);
@@ -251,14 +243,13 @@ export class TitleCorrectionDetector {
    * only similar ones are kept, because all items together may not fit in memory.
    */
   async #findSimilarPairs(
-    pages: ItemPages,
-  ): Promise<{ likenesses: SimilarPair[]; isComplete: boolean } | undefined> {
+    pages: AsyncIterable<readonly ItemRow[]>,
+  ): Promise<{ likenesses: SimilarPair[]; isComplete: boolean }> {
     const candidates: ItemRow[] = [];
     const descriptions = new Set<string>();
     let compared = 0;
     let hasSkippedItems = false;
     for await (const page of pages) {
-      if (page === undefined) return undefined;
       hasSkippedItems = !this.#refusesLikelyMatches && compared >= titlesCompared;
       if (hasSkippedItems) break;
       compared += page.length;
@@ -346,16 +337,16 @@ export class TitleCorrectionDetector {
   }
 }
 
-/** Pages of the market's items. A page is `undefined` if it could not be read. */
-type ItemPages = AsyncIterable<readonly ItemRow[] | undefined>;
-
-async function* readOmittedItems(isInFile: (id: number) => boolean, find: FindItems): ItemPages {
+async function* readOmittedItems(
+  isInFile: (id: number) => boolean,
+  market: MarketLookup,
+): AsyncIterable<readonly ItemRow[]> {
   for (let id = 1; ; ) {
     const ids: number[] = [];
     for (; ids.length < rowsPerComparison; id++) if (!isInFile(id)) ids.push(id);
-    const page = await find({ ids, names: [], skus: [] });
-    if (page?.length !== 0) yield page;
+    const page = await market.items({ ids, names: [], skus: [] });
+    if (page.length > 0) yield page;
     // Stop at a page with fewer items than requested. Item ids have no gaps, so it is the last page.
-    if (page === undefined || page.length < ids.length) return;
+    if (page.length < ids.length) return;
   }
 }

@@ -1,12 +1,14 @@
 /** Finds the rows of a delivery or count whose cells name different items, such as one item's sku and another's name. */
+
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import type { CandidateItemIndex } from "../plan/item-comparison.ts";
 import { isSameName } from "./item-likeness.ts";
+import type { CandidateItemIndex } from "./source-lookup.ts";
 
 export interface ItemConflict {
   readonly line: number;
@@ -56,17 +58,21 @@ export function matchByLabels(
   return isUnknown && sku === undefined && !row.source ? found.withSku(name) : undefined;
 }
 
-export function describeItemConflict({ items }: ItemConflict): string {
+export function describeItemConflict({ items }: ItemConflict): Phrase {
   const named = Array.from(
     items,
     ([heading, item]) =>
       `${item ? quoteCellText(item.name) : "an unknown one"} under ${quoteCellText(heading)}`,
   );
-  return `The row names different items: ${named.join(", and ")}.`;
+  const facts = {
+    headings: [...items.keys()],
+    items: Array.from(items.values(), (item) => item?.name ?? ""),
+  };
+  return { ...phrase`The row names different items: ${named.join(", and ")}.`, facts };
 }
 
 /** Asks once about all conflicts of a file. */
-export function itemConflictQuestion([first, ...others]: readonly ItemConflict[]): FileProblem | undefined {
+export function itemConflictQuestion([first, ...others]: readonly ItemConflict[]): Finding | undefined {
   if (first === undefined) return undefined;
   const { line, items } = first;
   const lines = others.slice(0, importLimits.listed).map((other) => other.line);
@@ -74,7 +80,10 @@ export function itemConflictQuestion([first, ...others]: readonly ItemConflict[]
     lines.length === 0
       ? ""
       : ` So ${lines.length === 1 ? "does line" : "do lines"} ${lines.join(", ")}${others.length > lines.length ? ", and more" : ""}.`;
-  const problem = `${describeItemConflict(first)}${more} Correct the file, or choose the column that decides in all such rows.`;
+  const question = finding(
+    "item-conflict",
+    line,
+  )`${describeItemConflict(first)}${more} Correct the file, or choose the column that decides in all such rows.`;
   const choices = Array.from(items.keys(), (label) => ({ answer: `item=${label}`, label }));
-  return { line, problem, choices };
+  return question.with({ choices });
 }

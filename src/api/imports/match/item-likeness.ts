@@ -1,5 +1,8 @@
 /** Helpers that compare an import file's rows with the market's items, by name and by SKU. */
+
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 
@@ -10,3 +13,18 @@ export const isSameName = (a: string | undefined, b: string | undefined): boolea
 
 export const hasOtherSku = (item: ItemRow, { sku }: ItemFileRow): boolean =>
   sku !== undefined && item.sku !== undefined && sku !== item.sku;
+
+/** The options, such as a size, that a row of an ordinary spreadsheet states. */
+export const statedOptionsOf = (row: ItemFileRow): readonly Pair[] =>
+  row.variant?.options ?? row.statedOptions ?? [];
+
+/** Whether the item has every option value that the row states. The options' names may differ, such as by language. */
+export const hasOptionsOf = (row: ItemFileRow, { links }: ItemRow): boolean =>
+  statedOptionsOf(row).every(({ value }) =>
+    links?.product?.options.some((own) => isSameName(own.value, value)),
+  );
+
+export const formerSkuQuestion = ({ name }: ItemRow): Finding =>
+  finding(
+    "ambiguous-item",
+  )`The row's product id is the sku of ${{ name }}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;

@@ -2,32 +2,44 @@
  * Looks up the existing items that a batch of imported rows may refer to. It also reads each item's source: the handle
  * and variant id that the item has in the shop system from which it was imported.
  */
-import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
+
+import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { exceedsNameLength } from "../../../market/values/names.ts";
+import { exceedsNameLength, foldName } from "../../../market/values/names.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
-import { nameKey } from "../interpret/columns/exported-item.ts";
+import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { sourceKey } from "../interpret/file-sources.ts";
-import { CandidateItemIndex } from "../plan/item-comparison.ts";
+import { hasOptionsOf, productNameOf } from "./item-likeness.ts";
+import type { MarketLookup } from "./market-lookup.ts";
 
-/** Looks up items by id, name or sku. Resolves to `undefined` if no replica answered in time. */
-export type FindItems = (keys: {
-  readonly ids: readonly number[];
-  readonly names: readonly string[];
-  readonly skus: readonly string[];
-}) => Promise<readonly ItemRow[] | undefined>;
+/** The items that the rows may refer to, indexed by each of their identifiers. */
+export class CandidateItemIndex {
+  readonly #itemsById = new Map<number, ItemRow>();
+  readonly #itemsByName = new Map<string, ItemRow>();
+  readonly #itemsBySku = new Map<string, ItemRow>();
 
-export type FindSources = (keys: {
-  readonly ids: readonly number[];
-  readonly handles: readonly string[];
-  readonly products: readonly string[];
-}) => Promise<readonly FoundSource[] | undefined>;
+  constructor(items: readonly ItemRow[]) {
+    for (const item of items) {
+      this.#itemsById.set(item.id, item);
+      this.#itemsByName.set(foldName(item.name), item);
+      if (item.sku !== undefined) this.#itemsBySku.set(item.sku, item);
+    }
+  }
 
-export type FindRelatives = (keys: {
-  readonly variants: readonly string[];
-  readonly products: readonly string[];
-}) => Promise<readonly FoundSource[] | undefined>;
+  withId(id: number): ItemRow | undefined {
+    return this.#itemsById.get(id);
+  }
+
+  /** Finds an item by name, with the same matching rules as the market. */
+  withName(name: string): ItemRow | undefined {
+    return this.#itemsByName.get(foldName(name)) ?? this.#itemsByName.get(foldName(comparableText(name)));
+  }
+
+  withSku(sku: string): ItemRow | undefined {
+    return this.#itemsBySku.get(sku);
+  }
+}
 
 export interface CandidateItems {
   readonly items: CandidateItemIndex;
@@ -43,22 +55,15 @@ export interface CandidateItems {
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
-/**
- * Finds every existing item that one of the imported `rows` may refer to. Resolves to undefined if a read fails. The
- * look-up functions `findSources` and `findRelatives` are undefined if the market's rules version does not support
- * them.
- */
+/** Finds every existing item that one of the imported `rows` may refer to. */
 export async function lookUpCandidates(
   rows: readonly ItemFileRow[],
-  find: FindItems,
-  findSources: FindSources | undefined,
-  findRelatives: FindRelatives | undefined,
-): Promise<CandidateItems | undefined> {
+  market: MarketLookup,
+): Promise<CandidateItems> {
   const variants = distinct(rows.map(({ source }) => source?.id?.variant));
   const products = distinct(rows.flatMap(({ variant }) => [variant?.plain.product, variant?.coded.product]));
   const relatives =
-    findRelatives && variants.length + products.length > 0 ? await findRelatives({ variants, products }) : [];
-  if (relatives === undefined) return undefined;
+    (variants.length + products.length > 0 && (await market.relatives?.({ variants, products }))) || [];
   const identities = rows.flatMap(({ source, variant }) => source ?? variant ?? []);
   const handles = distinct([
     ...identities.map(({ stored }) => stored.handle),
@@ -69,14 +74,14 @@ export async function lookUpCandidates(
     ...rows.flatMap((row) => [row, row.coded]),
     ...identities.flatMap(({ plain, coded }) => [plain, coded]),
   ];
-  const ask: FindSources = findSources && handles.length > 0 ? findSources : async () => [];
+  const ask = (handles.length > 0 && market.sources) || (async () => []);
   const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
-  if (related === undefined) return undefined;
+
   const sources = new Map([...relatives, ...related].map(({ item, source }) => [item, source]));
   const labels = rows
     .flatMap((row) => row.labels?.map(({ text }) => text))
     .filter((text) => text && !exceedsNameLength(text));
-  const matching = await find({
+  const matching = await market.items({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
     names: distinct([
       ...labels,
@@ -88,12 +93,13 @@ export async function lookUpCandidates(
       ...rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...scientificNotationCodes(sku ?? "")]),
     ]),
   });
-  if (matching === undefined) return undefined;
+
+  matching.push(...(await lookUpRivalVariants(rows, new CandidateItemIndex(matching), market)));
   // Remove duplicates: a large look-up is split into several requests, and two of them may return the same item.
   const items = [...new Map(matching.map((item) => [item.id, item])).values()];
   const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
   const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });
-  if (others === undefined) return undefined;
+
   for (const { item, source } of others) sources.set(item, source);
   const bySource = new Map<string, ItemRow>();
   for (const item of items) {
@@ -108,4 +114,20 @@ export async function lookUpCandidates(
     byVariant: Map.groupBy(items, ({ id }) => sources.get(id)?.variant),
     byProduct: Map.groupBy(items, ({ links }) => nameKey(links?.product?.name ?? "")),
   };
+}
+
+/** Finds the other variants of each item whose sku is in a row with options that the item does not have. */
+async function lookUpRivalVariants(
+  rows: readonly ItemFileRow[],
+  found: CandidateItemIndex,
+  market: MarketLookup,
+): Promise<readonly ItemRow[]> {
+  const products = distinct(
+    rows.map((row) => {
+      const item = found.withSku(row.sku ?? "");
+      return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
+    }),
+  );
+  const relatives = products.length > 0 && (await market.relatives?.({ variants: [], products }));
+  return relatives ? await market.items({ ids: relatives.map(({ item }) => item), names: [], skus: [] }) : [];
 }

@@ -7,18 +7,18 @@
  *
  * Matching by name is put off until all other rows are matched, so that the order of the rows does not matter.
  */
+
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { isCorruptedCode } from "../cells/spoiled-codes.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow, RowSource } from "../interpret/columns/item-row.ts";
 import { sourceKey } from "../interpret/file-sources.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { genericTableSystem } from "../interpret/table-variant.ts";
-import { formerSkuQuestion } from "../plan/item-comparison.ts";
-import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
+import { formerSkuQuestion, hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import type { CandidateItems } from "./source-lookup.ts";
 import { isSimilarSpelling } from "./spelling-index.ts";
 
@@ -32,7 +32,7 @@ export interface SourceMatch {
 }
 
 /** The result of matching a row: an item, `undefined` if there is none, or a question for the user. */
-type MatchOutcome = ItemRow | undefined | string;
+type MatchOutcome = ItemRow | undefined | Finding;
 
 /** If more rows than this share an item's name, the import asks the user instead of comparing their prices. */
 const sameNameRowsMax = 100;
@@ -117,11 +117,13 @@ export class SourceMatcher {
    * Matches a row to an item. If the match is ambiguous, returns a question for the user. Returns `undefined` if the
    * row is put aside until all other rows are matched (see `takeDeferred`).
    */
-  match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | string | undefined {
+  match(row: ItemFileRow, source: RowSource, found: CandidateItems): SourceMatch | Finding | undefined {
     const key = sourceKey(source.stored);
     const first = this.#linesBySource.get(key) ?? row.line;
     if (first !== row.line)
-      return `Line ${first} is about the same item. Merge them into one row, with all of the item's units.`;
+      return finding(
+        "repeated-item",
+      )`Line ${{ first }} is about the same item. Merge them into one row, with all of the item's units.`;
     this.#linesBySource.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
     const known = findItemBySource(source.stored, found);
@@ -138,7 +140,7 @@ export class SourceMatcher {
       this.#matchByName(row, source, found) ??
       this.#findUnmatchedItemNamed(row.otherName ?? "", source, found) ??
       this.#possibleDuplicateQuestion(row, siblings, found);
-    if (typeof item === "string") return item;
+    if (item instanceof Finding) return item;
     const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
     if (byId && !sourceInSameSystem(byId, source, found)) return formerSkuQuestion(byId);
     // If a product's id is numeric, its stored handle includes its title. So after a change of title, look up the
@@ -156,7 +158,9 @@ export class SourceMatcher {
       if (!isSameName(name, source.coded.name) && !isSameName(name, row.coded?.name))
         this.#file.notes.add(
           row.line,
-          "The row matches an existing item that has a different name. That item is updated, but not renamed.",
+          finding(
+            "uncertain-match",
+          )`The row matches an existing item that has a different name. That item is updated, but not renamed.`,
         );
     }
     const system = item && found.sources.get(item.id)?.system;
@@ -213,7 +217,9 @@ export class SourceMatcher {
     const item = similar ?? items.find((one) => !isRetired(one));
     return (
       item &&
-      `The row has the id of ${quoteCellText(item.name)}, but another title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(plain.name)} first. If it is from another shop, give both different skus.`
+      finding(
+        "ambiguous-item",
+      )`The row has the id of ${{ item: item.name }}, but another title. If it is about that item, give both the same sku, or rename the item to ${{ name: plain.name }} first. If it is from another shop, give both different skus.`
     );
   }
 
@@ -228,7 +234,9 @@ export class SourceMatcher {
     const keepsTitle = isSameName(item.name, plain.name) || isSameName(productNameOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
     if (this.#file.shop?.hasNoIds && hasSameOrCorrectedTitle(row, source, item)) return item;
-    return `The sku ${quoteCellText(sku)} belongs to ${quoteCellText(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoteCellText(plain.name)} first. Otherwise change or empty the row's sku.`;
+    return finding(
+      "ambiguous-item",
+    )`The sku ${{ sku }} belongs to ${{ item: item.name }}, which has another handle and another title. If the row is about that item, rename the item to ${{ name: plain.name }} first. Otherwise change or empty the row's sku.`;
   }
 
   #findUnmatchedItemNamed(name: string, source: RowSource, found: CandidateItems): ItemRow | undefined {
@@ -277,7 +285,9 @@ export class SourceMatcher {
         ? []
         : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
     if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
-    return `The row may be about ${quoteCellText(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoteCellText(coded.name)}. If no row is, give the item any other name.`;
+    return finding(
+      "ambiguous-item",
+    )`The row may be about ${{ item: item.name }}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${{ name: coded.name }}. If no row is, give the item any other name.`;
   }
 
   /**
@@ -288,21 +298,25 @@ export class SourceMatcher {
     row: ItemFileRow,
     siblings: readonly ItemRow[],
     found: CandidateItems,
-  ): string | undefined {
+  ): Finding | undefined {
     if (row.priceMinor === undefined) return undefined;
     const whole =
       row.product === undefined
         ? siblings.find((item) => productNameOf(item) && !isRetired(item) && !this.#isInFile(item, found))
         : undefined;
     if (whole !== undefined)
-      return `The row is a product, and the file lacks its variant ${quoteCellText(whole.name)}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
+      return finding(
+        "ambiguous-item",
+      )`The row is a product, and the file lacks its variant ${{ item: whole.name }}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
     if (row.source?.handle === undefined) return undefined;
     const missing = siblings.find(
       (item) => !this.#isInFile(item, found) && !isRetired(item) && !(item.sku && row.sku),
     );
     return (
       missing &&
-      `The row may be a new variant, or ${quoteCellText(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
+      finding(
+        "ambiguous-item",
+      )`The row may be a new variant, or ${{ item: missing.name }} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
     );
   }
 
@@ -361,7 +375,10 @@ export class SourceMatcher {
     const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
     const name = names.find(isFree) ?? coded.name;
     if (name !== plain.name && name !== row.name)
-      this.#file.notes.add(row.line, "Another item has this name, so a code is added to it.");
+      this.#file.notes.add(
+        row.line,
+        finding("adjusted-value")`Another item has this name, so a code is added to it.`,
+      );
     this.#addedNames.add(nameKey(name));
     return name;
   }
@@ -373,7 +390,10 @@ export class SourceMatcher {
   #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: CandidateItems): ItemFileRow {
     const { sku, ...others } = row;
     if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
-    this.#file.notes.add(row.line, "Another item has this sku, so this item gets none.");
+    this.#file.notes.add(
+      row.line,
+      finding("adjusted-value")`Another item has this sku, so this item gets none.`,
+    );
     return others;
   }
 }

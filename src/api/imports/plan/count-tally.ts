@@ -2,15 +2,17 @@
  * Collects the rows of a count by item and location. Each item is then compared with its stock once, so that its held
  * and committed units are deducted once, however many bins it lies in.
  */
+
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import type { Answers } from "../findings/job.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import type { Answers } from "../interpret/stock-doubts.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import { type CountedGroup, countedUnits, namesBin, repeatedCountQuestions } from "./repeated-counts.ts";
-import { compareStocks, rowQuantities, type StockOptions } from "./stock-comparison.ts";
+import { compareStocks, type StockOptions } from "./stock-comparison.ts";
 
 interface CountedItem {
   readonly item: ItemRow;
@@ -54,20 +56,20 @@ export class CountTally {
   }
 
   /** Yields each item's change, its problem, or undefined if its rows are in doubt. The questions about those follow. */
-  *changes(options: StockOptions): Iterable<CountedChange | FileProblem | undefined> {
+  *changes(options: StockOptions): Iterable<CountedChange | Finding | undefined> {
     for (const entry of this.#items.values())
       if (entry.rows.some(hasCount)) yield this.#compare(entry, options);
     yield* repeatedCountQuestions(this.#doubtful, this.#answers);
   }
 
-  #compare({ item, rows }: CountedItem, options: StockOptions): CountedChange | FileProblem | undefined {
-    const name = quoteCellText(item.name);
+  #compare({ item, rows }: CountedItem, options: StockOptions): CountedChange | Finding | undefined {
+    const name = { item: item.name };
     const unplaced = rows.find(lacksLocation);
     if (unplaced && !this.#hasLocation && rows.some(({ stocks }) => stocks))
-      return {
-        line: unplaced.line,
-        problem: `The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`,
-      };
+      return finding(
+        "missing-location",
+        unplaced.line,
+      )`The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`;
     const counted = rows.flatMap((row) =>
       rowQuantities(row).map((at) => ({ ...at, line: row.line, bin: row.bin ?? "" })),
     );
@@ -80,14 +82,17 @@ export class CountTally {
       );
     });
     if (uncounted)
-      return {
-        line: uncounted.line,
-        problem: `This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`,
-      };
+      return finding(
+        "uncounted-bin",
+        uncounted.line,
+      )`This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`;
     const totals = [...groups].flatMap(([location, group]) => {
       const quantity = countedUnits(group, this.#answers);
       if (quantity !== undefined) return { location, quantity };
-      const about = location === defaultLocation ? name : `${name} at ${quoteCellText(location)}`;
+      const about =
+        location === defaultLocation
+          ? quoteCellText(item.name)
+          : `${quoteCellText(item.name)} at ${quoteCellText(location)}`;
       this.#doubtful.push({ about, rows: group });
       return [];
     });
@@ -105,11 +110,11 @@ export class CountTally {
     };
     const compared = compareStocks(row, item, {
       ...options,
-      setStock: true,
+
       // The user has said that the shelf was counted, even if the numbers were typed into an export.
       meaningAt: (location) => (options.meaningAt?.(location) === "available" ? "available" : "onHand"),
     });
-    if (typeof compared === "string") return { line, problem: compared };
+    if (compared instanceof Finding) return compared.at(line);
     const { change: edit, ...remarks } = compared;
     const kind = Object.keys(edit).length > 0 ? "changed" : "unchanged";
     return { row, change: { kind, item, edit, links: {}, ...remarks } };

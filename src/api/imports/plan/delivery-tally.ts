@@ -1,17 +1,17 @@
 /** Adds up the rows of a delivery: what the file lists, which identifies it, and what each item receives. */
-import { setImmediate } from "node:timers/promises";
+
 import type { AddedDelivery, StockDelivery } from "../../../features/imports/deliveries.ts";
 import { equalHash, HashSum, hash128 } from "../../../lib/hash128.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import { nameLocation } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
-import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, optionsLabel, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { visitRecords } from "../read/data-records.ts";
 import type { ItemDifference } from "./item-comparison.ts";
-import { rowQuantities, toStockChange } from "./stock-comparison.ts";
+import { toStockChange } from "./stock-comparison.ts";
 
 const deliveredQuantities = (row: ItemFileRow) => rowQuantities(row).filter(({ quantity }) => quantity > 0);
 
@@ -23,8 +23,8 @@ export const foldDeliveryName = (name: string): string =>
 export async function repeatsDelivery(file: ItemFile, earlier: AddedDelivery): Promise<boolean> {
   const tally = new DeliveryTally(earlier.name, earlier, true);
   let isReadable = true;
-  await visitRecords(file.rows(), setImmediate, (row) => {
-    if ("problem" in row) isReadable = false;
+  await visitRecords(file.rows(), (row) => {
+    if (row instanceof Finding) isReadable = false;
     else if (!("isSkipped" in row)) tally.list(row);
   });
   return isReadable && !tally.differs;
@@ -70,13 +70,17 @@ export class DeliveryTally {
     return quantities.length > 0;
   }
 
-  /** Gives a row's units to its item, or returns an error message. The locations must be spelt as in the market. */
-  receive(row: ItemFileRow, item: ItemRow): string | undefined {
+  /** Gives a row's units to its item, or returns a finding. The locations must be spelt as in the market. */
+  receive(row: ItemFileRow, item: ItemRow): Finding | undefined {
     if (item.links?.hasNoStock)
-      return `${quoteCellText(item.name)} has no stock of its own. List the items that it uses instead.`;
+      return finding(
+        "no-own-stock",
+      )`${{ item: item.name }} has no stock of its own. List the items that it uses instead.`;
     const other = item.places?.find(({ location, isAside }) => location !== defaultLocation && !isAside);
     if (other && row.quantity && !row.namesDefault && !this.#hasLocation)
-      return `${quoteCellText(item.name)} is stocked at ${quoteCellText(other.location)}, and the row names no location. Say where its units arrived, as in --location ${quoteForShell(other.location)}.`;
+      return finding(
+        "missing-location",
+      )`${{ item: item.name }} is stocked at ${{ location: other.location }}, and the row names no location. Say where its units arrived, ${nameLocation(other.location)}.`;
     const entry = this.#received.get(item.id) ?? { line: row.line, item, units: new Map<string, number>() };
     this.#received.set(item.id, entry);
     for (const { location, quantity } of deliveredQuantities(row)) {

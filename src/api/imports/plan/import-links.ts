@@ -8,7 +8,7 @@ import type { ComponentsRequest, ProductRequest } from "../../../market/items/it
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { NamedComponent } from "./link-comparison.ts";
 
@@ -57,21 +57,27 @@ export class ImportLinks {
   }
 
   /**
-   * Finds the items that a bundle's `uses` names, or returns an error message. `user` is the bundle's id, if it already
+   * Finds the items that a bundle's `uses` names, or returns a finding. `user` is the bundle's id, if it already
    * exists.
    */
-  resolveUses(uses: readonly NamedComponent[], user: ItemId | undefined): ComponentsRequest | string {
+  resolveUses(uses: readonly NamedComponent[], user: ItemId | undefined): ComponentsRequest | Finding {
     if (user !== undefined && uses.length > 0) this.#bundleIds.add(user);
     const resolved: ComponentsRequest[number][] = [];
     for (const { name, units } of uses) {
       const pool = this.#findComponent(name);
       if (pool === undefined)
-        return `The row uses ${quoteCellText(name)}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
+        return finding(
+          "invalid-link",
+        )`The row uses ${{ name }}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
       const { id } = pool;
       if (pool.hasUses || (id !== undefined && this.#bundleIds.has(id)))
-        return `${quoteCellText(pool.name)} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
+        return finding(
+          "invalid-link",
+        )`${{ item: pool.name }} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
       if (user !== undefined && this.#componentIds.has(user))
-        return "This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.";
+        return finding(
+          "invalid-link",
+        )`This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.`;
       if (id !== undefined) this.#componentIds.add(id);
       resolved.push({
         item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
@@ -83,20 +89,24 @@ export class ImportLinks {
 
   /**
    * Registers a variant with its product, and returns `request` with the product's terms of sale (limits and sale
-   * dates) added. Returns an error message if the terms conflict, or if there are too many variants.
+   * dates) added. Returns a finding if the terms conflict, or if there are too many variants.
    *
    * The terms come from the product's first row in the file. They are copied to every variant, because the market may
    * receive the rows in a different order.
    */
-  joinProduct(request: ProductRequest): ProductRequest | string {
+  joinProduct(request: ProductRequest): ProductRequest | Finding {
     const key = foldName(request.name);
     const product = this.#products.get(key) ?? { variants: 0, first: request };
     this.#products.set(key, product);
     if (++product.variants === requestLimits.variantsPerProduct + 1)
-      return `The product ${quoteCellText(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
+      return finding(
+        "invalid-link",
+      )`The product ${{ item: request.name }} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = product.first;
     if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
-      return `The product ${quoteCellText(request.name)} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
+      return finding(
+        "invalid-link",
+      )`The product ${{ item: request.name }} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
     return terms === undefined ? request : { ...request, terms };
   }
 

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { decodeImportRows } from "../../../features/imports/import-rows.ts";
 import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { Finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { formatExportedCell } from "../interpret/columns/exported-item.ts";
 import { openItemFile } from "../interpret/item-file.ts";
@@ -24,24 +25,21 @@ const items = ["A", "B"].map(
 const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 
 async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
-  const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2 }, async () => {});
-  assert.ok(!("problem" in file));
-  const made = new ImportPlan(
-    file,
-    { setStock: false, market: "here", maxStock: 100, decimals: 2 },
-    itemsMax,
-  );
-  assert.ok(await made.compare(async () => items));
+  const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
+  assert.ok(!(file instanceof Finding));
+  const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax };
+const made = new ImportPlan(file, options, { items: async () => [...items] });
+await made.compare();
   return made;
 }
 
 test("an import plan reports two rows that would give two items the same name or sku", async () => {
   const cases = [`C,1,${a}\nC,2,${b}`, `A,9,${a}\nB,9,${b}`, `C,1,${a}\nc,2,`];
   for (const rows of cases) {
-    const { problems } = await planImport(`name,sku,as exported,price\n${rows.replaceAll("\n", ",1\n")},1\n`);
+    const { findings } = await planImport(`name,sku,as exported,price\n${rows.replaceAll("\n", ",1\n")},1\n`);
     assert.deepEqual(
-      problems.map(({ line, problem }) => [line, /^Line 2 is about the same item/.test(problem)]),
-      [[3, true]],
+      findings.problems.map(({ code, details, words }) => [details.line, code, words.facts]),
+      [[3, "repeated-item", { earlier: 2 }]],
       rows,
     );
   }
@@ -49,32 +47,22 @@ test("an import plan reports two rows that would give two items the same name or
 
 test("planning an import stops reading the file once it adds more items than a market can have", async () => {
   const rows = Array.from({ length: 1_000 }, (_, i) => `N${i},1`);
-  const { added, problems } = await planImport(`name,price\n${rows.join("\n")}`, 300);
-  assert.equal(added, 2 * importLimits.rowsPerComparison);
-  assert.match(problems[0]?.problem ?? "", /more than 300 items/);
-  assert.equal((await planImport(`name,price\n${rows.join("\n")}`, 1_000)).problemCount, 0);
+  const { totals, findings } = await planImport(`name,price\n${rows.join("\n")}`, 300);
+  assert.equal(totals.added, 2 * importLimits.rowsPerComparison);
+  assert.match(findings.problems[0]?.words.message ?? "", /more than 300 items/);
+  assert.equal((await planImport(`name,price\n${rows.join("\n")}`, 1_000)).findings.problemCount, 0);
 });
 
 test("the import warns when a price drops to 0", async () => {
-  const file = await openItemFile(
-    Buffer.from("name,price\nA,2\nB,0\n"),
-    { currency: "USD", decimals: 2 },
-    async () => {},
-  );
-  assert.ok(!("problem" in file));
-  await new ImportPlan(file, { setStock: false, market: "here", maxStock: 100, decimals: 2 }, 10).compare(
-    async () => items,
-  );
-  assert.deepEqual(file.notes.warnings(), [
-    { line: 3, warning: "The price falls to 0, so the item is given away." },
-  ]);
+  const { findings } = await planImport("name,price\nA,2\nB,0\n");
+assert.deepEqual(findings.warnings.map(({ details, words }) => [details.line, words.message]), [[3, "The price falls to 0, so the item is given away."]]);
 });
 
 test("an import's parts have few rows, however short the rows are", async () => {
   const rows = Array.from({ length: 1_100 }, (_, i) => `N${i},1`);
-  const { encodedParts } = await planImport(`name,price\n${rows.join("\n")}\n`, 2_000);
+  const { writer } = await planImport(`name,price\n${rows.join("\n")}\n`, 2_000);
   assert.deepEqual(
-    encodedParts.map((part) => [...decodeImportRows(part)].length),
+    writer.parts.map((part) => [...decodeImportRows(part)].length),
     [250, 250, 250, 250, 100],
   );
 });

@@ -4,7 +4,8 @@ import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { CandidateItemIndex, compareRow, type RowComparison } from "./item-comparison.ts";
+import { CandidateItemIndex } from "../match/source-lookup.ts";
+import { compareRow, type RowComparison } from "./item-comparison.ts";
 
 const cheese: ItemRow = {
   ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
@@ -27,9 +28,7 @@ function compareWithMarket(
   setStock = false,
 ): RowComparison {
   const columns = new Set(["name", "sku", "title"]);
-  return compareRow(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), {
-    setStock,
-    market,
+  return compareRow(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), { job: testJob(setStock ? "count" : "edit"), market,
     maxStock: 100,
     decimals: 2,
     columns,
@@ -37,7 +36,7 @@ function compareWithMarket(
 }
 
 const editOrProblem = (compared: RowComparison): unknown =>
-  compared.kind === "impossible" ? compared.problem : "edit" in compared ? compared.edit : compared.kind;
+  compared instanceof Finding ? compared.words.message : "edit" in compared ? compared.edit : compared.kind;
 
 test("importing an exported row changes only the cells that the user edited, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
@@ -68,7 +67,7 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
     const columns = new Set(["name", ...Object.keys(sent)]);
     return editOrProblem(
       compareRow(row, new CandidateItemIndex([item]), {
-        setStock: false,
+        job: testJob(),
         market: "here",
         maxStock: 100,
         decimals: 2,
@@ -191,7 +190,7 @@ test("a file that is not a Bazaar export can give an item a sku, but cannot repl
   );
   const { sku: _, ...without } = bread;
   const found = new CandidateItemIndex([without]);
-  const options = { setStock: false, market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
+  const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
   assert.deepEqual(editOrProblem(compareRow({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)), {
     texts: { sku: "SUP-77" },
   });

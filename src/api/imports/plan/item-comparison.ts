@@ -8,7 +8,6 @@ import type { ItemDefinition } from "../../../market/definition/definition.ts";
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import {
-  foldName,
   nameProblem,
   newNameProblem,
   newTextProblem,
@@ -22,16 +21,21 @@ import {
   mayBeConvertedFrom,
   scientificNotationCodes,
 } from "../cells/spoiled-codes.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
-import { listHeadings } from "../interpret/columns/column-choice.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import { isStockJob } from "../findings/job.ts";
+import { byInterface, skipUnknown } from "../findings/remedies.ts";
 import { comparableText, type TextField } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { columnFlag } from "../interpret/columns/user-column-mapping.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import { isSameName } from "../match/item-likeness.ts";
+import type { TitleCorrections } from "../match/corrected-titles.ts";
+import { formerSkuQuestion, isSameName } from "../match/item-likeness.ts";
+import type { CandidateItemIndex } from "../match/source-lookup.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
 import { changedLinks, type LinksChange } from "./link-comparison.ts";
-import { compareStocks, newStockProblem, rowQuantities, type StockOptions } from "./stock-comparison.ts";
+import { compareStocks, newStockProblem, type StockOptions } from "./stock-comparison.ts";
 
 export interface ComparisonOptions extends StockOptions {
   /** The id that marks this market's own exported files. */
@@ -46,8 +50,8 @@ export interface ComparisonOptions extends StockOptions {
   readonly shopFile?: "catalog" | "inventory";
   /** Whether a row that matches no item is skipped, instead of adding one. */
   readonly skipUnknown?: boolean;
-  /** Set if the file changes only stock, so that it adds no items. */
-  readonly stockFile?: "delivery" | "count" | undefined;
+  /** The rows that an earlier pass has recognized as variants with a corrected title. */
+  readonly recognized?: TitleCorrections["items"];
 }
 
 type ItemEdit = Omit<
@@ -65,47 +69,21 @@ export type RowComparison =
       /** Whether the file's quantity differs from the stock but was ignored, because it may be outdated. */
       readonly keptStock: boolean;
       /** A warning for the user, as a complete sentence. */
-      readonly warning?: string;
+      readonly warning?: Finding;
       /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
-      readonly note?: string;
+      readonly note?: Finding;
     }
-  | { readonly kind: "skipped"; readonly note: string }
+  | { readonly kind: "skipped"; readonly note: Finding }
   | { readonly kind: "unknown" }
-  /** The row cannot be imported. `problem` says why, as a complete sentence. */
-  | { readonly kind: "impossible"; readonly problem: string };
+  | Finding;
 
 /** The result of comparing a row that describes an item. */
 export type ItemDifference = Extract<RowComparison, { readonly links: LinksChange }>;
 
-const refuseRow = (problem: string): RowComparison => ({ kind: "impossible", problem });
-
-/** The items that the rows may refer to, indexed by each of their identifiers. */
-export class CandidateItemIndex {
-  readonly #itemsById = new Map<number, ItemRow>();
-  readonly #itemsByName = new Map<string, ItemRow>();
-  readonly #itemsBySku = new Map<string, ItemRow>();
-
-  constructor(items: readonly ItemRow[]) {
-    for (const item of items) {
-      this.#itemsById.set(item.id, item);
-      this.#itemsByName.set(foldName(item.name), item);
-      if (item.sku !== undefined) this.#itemsBySku.set(item.sku, item);
-    }
-  }
-
-  withId(id: number): ItemRow | undefined {
-    return this.#itemsById.get(id);
-  }
-
-  /** Finds an item by name, with the same matching rules as the market. */
-  withName(name: string): ItemRow | undefined {
-    return this.#itemsByName.get(foldName(name)) ?? this.#itemsByName.get(foldName(comparableText(name)));
-  }
-
-  withSku(sku: string): ItemRow | undefined {
-    return this.#itemsBySku.get(sku);
-  }
-}
+export const skippedRow = (reason: string): RowComparison => ({
+  kind: "skipped",
+  note: finding("skipped-row")`The row is skipped, because ${reason}.`,
+});
 
 export function compareRow(
   row: ItemFileRow,
@@ -122,26 +100,27 @@ export function compareRow(
   const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
   const known = before ?? bySku ?? byName;
   const wrong = saleDatesProblem(row, known?.terms);
-  if (wrong !== undefined && (known || !options.skipUnknown)) return refuseRow(wrong);
+  if (wrong !== undefined && (known || !options.skipUnknown)) return wrong;
   if (exported !== undefined && before !== undefined) {
     const isExported =
       byName === before ||
       exported.had("name", before.name) ||
       (before.sku !== undefined && exported.had("sku", before.sku));
     if (!isExported)
-      return refuseRow(
-        `${quoteCellText(name ?? sku ?? "")} was renamed since this file was exported. Export the items again, and edit the new file.`,
-      );
-    if (bySku !== undefined && bySku !== before) return refuseRow(skuTakenProblem(bySku));
+      return finding(
+        "outdated-export",
+      )`${{ name: name ?? sku ?? "" }} was renamed since this file was exported. Export the items again, and edit the new file.`;
+    if (bySku !== undefined && bySku !== before) return skuTakenProblem(bySku);
     if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
-      return refuseRow(`There is another item ${quoteCellText(byName.name)} already. Choose another name.`);
+      return finding(
+        "sku-conflict",
+      )`There is another item ${{ item: byName.name }} already. Choose another name.`;
     return compareItem(row, before, options);
   }
-  if (bySku !== undefined && byName !== undefined && bySku !== byName)
-    return refuseRow(skuTakenProblem(bySku));
+  if (bySku !== undefined && byName !== undefined && bySku !== byName) return skuTakenProblem(bySku);
   const item = bySku ?? byName;
   const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
-  if (byId !== undefined) return refuseRow(formerSkuQuestion(byId));
+  if (byId !== undefined) return formerSkuQuestion(byId);
   if (item === undefined) return planNewItem(foreign, options);
   const compared = compareItem(foreign, item, options);
   if (
@@ -150,13 +129,18 @@ export function compareRow(
     !isEdited("name", name.toUpperCase(), item.name.toUpperCase(), foreign)
   )
     return compared;
-  const difference = `${quoteCellText(sku ?? "")} belongs to ${quoteCellText(item.name)}, but the row calls it ${quoteCellText(name)}.`;
+  const difference = phrase`${{ sku: sku ?? "" }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
   if (options.hasMereIds)
-    return refuseRow(
-      `The id ${difference} If the id column contains your skus, confirm that with ${columnFlag("sku")}. Otherwise add ${columnFlag("sku", "")} to match items by name.`,
-    );
+    return finding(
+      "sku-conflict",
+    )`The id ${difference} If the id column contains your skus, confirm that with ${useColumn("sku")}. Otherwise add ${useColumn("sku", "")} to match items by name.`;
   return "edit" in compared
-    ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }
+    ? {
+        ...compared,
+        warning: finding(
+          "uncertain-match",
+        )`The sku ${difference} The row is applied to that item, which keeps its name.`,
+      }
     : compared;
 }
 
@@ -167,7 +151,7 @@ export function compareMatchedRow(
   options: ComparisonOptions,
 ): RowComparison {
   const wrong = saleDatesProblem(row, item?.terms);
-  if (wrong !== undefined && (item || !options.skipUnknown)) return refuseRow(wrong);
+  if (wrong !== undefined && (item || !options.skipUnknown)) return wrong;
   return item === undefined ? planNewItem(row, options) : compareItem(row, item, options);
 }
 
@@ -175,11 +159,13 @@ export function compareMatchedRow(
 export function scientificNotationSkuWarning(
   { sku = "" }: ItemFileRow,
   found: CandidateItemIndex,
-): string | undefined {
+): Finding | undefined {
   const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&
-    `A spreadsheet may have turned the sku ${quoteCellText(item.sku ?? "")} into the number ${quoteCellText(sku)}. The item ${quoteCellText(item.name)} keeps its sku. If so, format the column as text, and enter the codes again.`
+    finding(
+      "uncertain-match",
+    )`A spreadsheet may have turned the sku ${{ sku: item.sku ?? "" }} into the number ${{ otherSku: sku }}. The item ${{ item: item.name }} keeps its sku. If so, format the column as text, and enter the codes again.`
   );
 }
 
@@ -192,48 +178,49 @@ export function ignoredOptionColumnsWarning(
   { sku }: ItemFileRow,
   { item, edit }: { readonly item: ItemRow; readonly edit: ItemEdit },
   unread: readonly string[],
-): string | undefined {
+): Finding | undefined {
   if (
     unread.length === 0 ||
     (sku && item.sku) ||
     (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
   )
     return undefined;
-  return `The row changes the item with the same name, and its cells under ${listHeadings(unread)} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${columnFlag("options")}.`;
+  return finding(
+    "uncertain-match",
+  )`The row changes the item with the same name, and its cells under ${{ unread }} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${useColumn("options")}.`;
 }
 
-export const formerSkuQuestion = ({ name }: ItemRow): string =>
-  `The row's product id is the sku of ${quoteCellText(name)}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
-
-const skuTakenProblem = ({ sku = "", name }: ItemRow): string =>
-  `The sku ${quoteCellText(sku)} belongs to ${quoteCellText(name)}, but the row is about another item. Correct one of them.`;
+const skuTakenProblem = ({ sku = "", name }: ItemRow): Finding =>
+  finding(
+    "sku-conflict",
+  )`The sku ${{ sku }} belongs to ${{ name }}, but the row is about another item. Correct one of them.`;
 
 function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowComparison {
-  const { columns, shopFile } = options;
+  const { columns, shopFile, job } = options;
   const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
-  if (sku !== undefined && isCorruptedCode(sku)) return refuseRow(corruptedSkuProblem(sku));
+  if (sku !== undefined && isCorruptedCode(sku)) return corruptedSkuProblem(sku);
   if (options.skipUnknown) return { kind: "unknown" };
-  const orSkip = "To skip such rows, say --skip-unknown.";
-  if (options.stockFile)
-    return refuseRow(
-      `There is no item ${sku === undefined ? quoteCellText(name ?? "") : `with the sku ${quoteCellText(sku)}`}, and a ${options.stockFile} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`,
-    );
+  const orSkip = phrase`To skip such rows, say ${skipUnknown}.`;
+  if (isStockJob(job) || job.kind === "receive")
+    return finding(
+      "unknown-item",
+    )`There is no item ${sku === undefined ? { name: name ?? "" } : phrase`with the sku ${{ sku }}`}, and a ${job.kind === "receive" ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`;
   if (shopFile === "inventory")
-    return refuseRow(
-      `There is no item ${name === undefined ? `with the sku ${quoteCellText(sku ?? "")}` : quoteCellText(name)}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`,
-    );
+    return finding(
+      "unknown-item",
+    )`There is no item ${name === undefined ? phrase`with the sku ${{ sku: sku ?? "" }}` : { name }}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`;
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
-    return { kind: "skipped", note: "The row is skipped, because it has no price." };
-  const needs = (column: "name" | "price", isFound: boolean): string =>
-    `the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : ` If the file has a column of ${column}s, select it with ${columnFlag(column)}.`} ${orSkip}`;
+    return skippedRow("it has no price");
+  const needs = (column: "name" | "price", isFound: boolean): Phrase =>
+    phrase`the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : phrase` If the file has a column of ${column}s, select it with ${useColumn(column)}.`} ${orSkip}`;
   if (name === undefined)
-    return refuseRow(
-      `There is no item with the sku ${quoteCellText(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
-    );
+    return finding(
+      "unknown-item",
+    )`There is no item with the sku ${{ sku: sku ?? "" }}, and ${needs("name", columns.has("name"))}`;
   if (priceMinor === undefined)
-    return refuseRow(
-      `There is no item ${quoteCellText(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
-    );
+    return finding(
+      "unknown-item",
+    )`There is no item ${{ name }}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`;
   const wrong =
     textFieldProblem("name", name) ??
     (title && textFieldProblem("title", title)) ??
@@ -241,11 +228,11 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
     (sku && textFieldProblem("sku", sku)) ??
     priceProblem(row) ??
     newStockProblem(row, options);
-  if (wrong) return refuseRow(wrong);
+  if (wrong) return wrong;
   const links = changedLinks(row, undefined, columns);
-  if (typeof links === "string") return refuseRow(links);
+  if (links instanceof Finding) return links;
   const change = changedTerms(row, undefined, new Set());
-  if (typeof change === "string") return refuseRow(change);
+  if (change instanceof Finding) return change;
   // A new item has no terms of sale to remove. But an explicit "no" for `requiresShipping` or `coversBundles` is stored
   // as `false`, to override the market's default.
   const terms = {
@@ -269,19 +256,25 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
 
 const corruptedSkuProblem = (sku: string): string => corruptedTextProblem("sku", sku, "number");
 
-const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): string =>
-  `The ${field} ${quoteCellText(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
+const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): Finding =>
+  finding(
+    "damaged-value",
+  )`The ${field} ${{ text }} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
 
 /** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
-const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): string =>
-  `${quoteCellText(name)} has the sku ${quoteCellText(sku)}, not ${quoteCellText(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
+const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): Finding =>
+  finding(
+    "sku-conflict",
+  )`${{ name }} has the sku ${{ sku }}, not ${{ text }}. If the skus are not yours, leave their column out with ${useColumn("sku", "")}. To replace a sku, export the items and edit it there.`;
 
 /** The error for a price that seems to confuse cents with whole currency units. */
-const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
-  `The price of ${quoteCellText(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
+const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): Finding =>
+  finding(
+    "price-unit",
+  )`The price of ${{ name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${useColumn(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
 
-/** Returns an error message if the field's new text is invalid. */
-function textFieldProblem(field: TextField, text: string): string | undefined {
+/** Returns a finding if the field's new text is invalid. */
+function textFieldProblem(field: TextField, text: string): Finding | undefined {
   const value = field === "sku" ? text : comparableText(text);
   const wrong =
     field === "sku"
@@ -291,13 +284,15 @@ function textFieldProblem(field: TextField, text: string): string | undefined {
         : (textProblem(value) ?? newTextProblem(value));
   const advice =
     field === "title" || field === "topic"
-      ? ` Correct it, or leave the column out with ${columnFlag(field, "")}.`
+      ? phrase` Correct it, or leave the column out with ${useColumn(field, "")}.`
       : "";
-  return wrong && `The ${field} ${quoteCellText(value)} ${wrong}.${advice}`;
+  return wrong === undefined
+    ? undefined
+    : finding("invalid-value")`The ${field} ${{ value }} ${wrong}.${advice}`;
 }
 
-const priceProblem = ({ priceMinor = 0 }: ItemFileRow): string | undefined =>
-  priceMinor > requestLimits.priceMinorMax ? "The price is too high." : undefined;
+const priceProblem = ({ priceMinor = 0 }: ItemFileRow): Finding | undefined =>
+  priceMinor > requestLimits.priceMinorMax ? finding("invalid-value")`The price is too high.` : undefined;
 
 type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
@@ -311,39 +306,39 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
-        return refuseRow(
-          `The ${field} of ${quoteCellText(item.name)} cannot be removed, only replaced. Fill in its empty cell.`,
-        );
+        return finding(
+          "invalid-value",
+        )`The ${field} of ${{ item: item.name }} cannot be removed, only replaced. Fill in its empty cell.`;
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;
-    if (field === "sku" && isCorruptedCode(text)) return refuseRow(corruptedSkuProblem(text));
+    if (field === "sku" && isCorruptedCode(text)) return corruptedSkuProblem(text);
     if (current !== undefined && isDateConvertedFrom(text, current))
-      return refuseRow(corruptedTextProblem(field, text, "date"));
+      return corruptedTextProblem(field, text, "date");
     if (field === "sku" && current !== undefined && current !== row.formerSku && row.exported === undefined)
-      return refuseRow(skuMismatchProblem(item, text));
+      return skuMismatchProblem(item, text);
     const wrong = textFieldProblem(field, text);
-    if (wrong !== undefined) return refuseRow(wrong);
+    if (wrong !== undefined) return wrong;
     texts[field] = field === "sku" ? text : comparableText(text);
   }
   if (Object.keys(texts).length > 0) edit.texts = texts;
   const terms = changedTerms(row, item.terms, options.columns);
-  if (typeof terms === "string") return refuseRow(terms);
+  if (terms instanceof Finding) return terms;
   if (Object.keys(terms).length > 0) edit.terms = terms;
   const links = changedLinks(row, item.links, options.columns);
-  if (typeof links === "string") return refuseRow(links);
+  if (links instanceof Finding) return links;
   const { priceMinor, exported } = row;
   const wrong = priceProblem(row);
-  if (wrong !== undefined) return refuseRow(wrong);
+  if (wrong !== undefined) return wrong;
   if (priceMinor !== undefined && priceMinor !== item.priceMinor && priceMinor !== exported?.priceMinor) {
     const factor = 10 ** options.decimals;
     for (const known of [item.priceMinor, exported?.priceMinor ?? 0])
       if (known > 0 && (priceMinor === known * factor || priceMinor * factor === known))
-        return refuseRow(priceUnitProblem(item, priceMinor > known, factor));
+        return priceUnitProblem(item, priceMinor > known, factor);
     edit.priceMinor = priceMinor;
   }
   const stocks = compareStocks(row, item, options);
-  if (typeof stocks === "string") return refuseRow(stocks);
+  if (stocks instanceof Finding) return stocks;
   const { change, ...kept } = stocks;
   const kind = Object.keys({ ...edit, ...change, ...links }).length === 0 ? "unchanged" : "changed";
   return { kind, item, edit: { ...edit, ...change }, links, ...kept };

@@ -4,58 +4,61 @@
 
 import { parseIsoTime } from "../../../lib/iso-time.ts";
 import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
+import { salePeriodProblem } from "../../../market/items/item-terms.ts";
 import { type TermName, termDeclarations, termNames } from "../../../market/items/term-declarations.ts";
 import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { time } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
-import { salePeriodProblem } from "../../routes/items/item-body.ts";
 import { noPattern, yesPattern } from "../cells/yes-no.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatSaleTermCell } from "../interpret/columns/term-columns.ts";
 
 /**
- * Parses one cell with a term of sale, such as maxPerOrder. Returns its value (`null` for "no"), or an error message.
+ * Parses one cell with a term of sale, such as maxPerOrder. Returns its value (`null` for "no"), or a finding.
  */
 function parseTermCell(
   column: TermName,
   cell: string,
-): { readonly value: number | string | true | null } | string {
+): { readonly value: number | string | true | null } | Finding {
   switch (termDeclarations[column].kind) {
     case "flag":
     case "setting":
       if (yesPattern.test(cell)) return { value: true };
       return noPattern.test(cell)
         ? { value: null }
-        : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
+        : finding("invalid-value")`"${column}" must be yes or no, not ${{ cell }}.`;
     case "count": {
       const limit = Number(cell);
       return limit >= 1 && limit <= requestLimits.stockMax
         ? { value: limit }
-        : `${cell} is not a valid limit on units.`;
+        : finding("invalid-value")`${cell} is not a valid limit on units.`;
     }
     case "time": {
       const read = readValue(time, cell, "The time");
-      return "status" in read ? `${read.message}.` : read;
+      return "status" in read ? finding("invalid-value")`${read.message}.` : read;
     }
     case "text": {
       const text = comparableText(cell);
       const wrong = textProblem(text) ?? newTextProblem(text);
-      return wrong === undefined ? { value: text } : `The ${column} ${JSON.stringify(text)} ${wrong}.`;
+      return wrong === undefined
+        ? { value: text }
+        : finding("invalid-value")`The ${column} ${{ text }} ${wrong}.`;
     }
   }
 }
 
 /**
- * Returns how the row changes the item's `current` terms of sale, or an error message. `columns` lists the file's
+ * Returns how the row changes the item's `current` terms of sale, or a finding. `columns` lists the file's
  * columns.
  */
 export function changedTerms(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,
   columns: ReadonlySet<string>,
-): TermsChange | string {
+): TermsChange | Finding {
   const changes: Partial<Record<TermName, number | string | true | null>> = {};
   for (const column of termNames) {
     const cell = terms[column];
@@ -69,26 +72,28 @@ export function changedTerms(
     }
     if (exported?.had(column, cell)) continue;
     const read = parseTermCell(column, cell);
-    if (typeof read === "string") return read;
+    if (read instanceof Finding) return read;
     if (read.value !== (current?.[column] ?? null)) changes[column] = read.value;
   }
   return changes as TermsChange;
 }
 
 /**
- * Returns an error message if the row's `availableFrom` is after its `availableUntil`. Some existing items already have
+ * Returns a finding if the row's `availableFrom` is after its `availableUntil`. Some existing items already have
  * reversed dates, so unedited dates are accepted. Dates are unedited if they equal the item's current dates or the
  * exported ones.
  */
 export function saleDatesProblem(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,
-): string | undefined {
+): Finding | undefined {
   const columns = ["availableFrom", "availableUntil"] as const;
   const times = columns.map((column) => parseIsoTime(terms[column] ?? ""));
   const [availableFrom = null, availableUntil = null] = times;
   const wrong = salePeriodProblem({ availableFrom, availableUntil });
   if (wrong === undefined || columns.every((column) => exported?.had(column, terms[column])))
     return undefined;
-  return columns.every((column, i) => times[i] === current?.[column]) ? undefined : `${wrong}.`;
+  return columns.every((column, i) => times[i] === current?.[column])
+    ? undefined
+    : finding("invalid-value")`${wrong}.`;
 }

@@ -10,7 +10,9 @@ import { newNameProblem, newTextProblem, textProblem } from "../../../market/val
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { byInterface } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import { findColumnByName } from "../interpret/columns/heading-meaning.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
@@ -32,14 +34,14 @@ export interface LinksChange {
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
 /**
- * Returns how the row changes the item's `current` product and uses, or an error message. `columns` lists the file's
+ * Returns how the row changes the item's `current` product and uses, or a finding. `columns` lists the file's
  * columns.
  */
 export function changedLinks(
   row: ItemFileRow,
   current: ItemLinks | undefined,
   columns: ReadonlySet<string>,
-): LinksChange | string {
+): LinksChange | Finding {
   const { exported } = row;
   const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
     // An empty cell normally means "no change". Only in a row from Bazaar's own export does it remove the item's
@@ -52,9 +54,9 @@ export function changedLinks(
     return form(cell) !== form(before) && !mayBeConvertedFrom(cell, before);
   };
   const uses = isEdited("uses", formatPairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
-  if (typeof uses === "string") return uses;
+  if (uses instanceof Finding) return uses;
   const product = changedProduct(row, current, isEdited);
-  if (typeof product === "string") return product;
+  if (product instanceof Finding) return product;
   return { ...(product !== undefined && { product }), ...(uses !== undefined && { uses }) };
 }
 
@@ -62,7 +64,7 @@ function changedProduct(
   row: ItemFileRow,
   current: ItemLinks | undefined,
   isEdited: (column: LinkColumn, cell: string | undefined) => boolean,
-): ProductRequest | null | undefined | string {
+): ProductRequest | null | undefined | Finding {
   const joins = isEdited("product", row.product);
   if (joins && row.product === undefined) return null;
   const name = joins ? comparableText(row.product ?? "") : current?.product?.name;
@@ -70,22 +72,27 @@ function changedProduct(
   const hasTerms = isEdited("productTerms", formatPairsCell(row.productTerms));
   if (name === undefined)
     return hasOptions || hasTerms
-      ? "The row has options or product terms, but no product. Fill in its product column."
+      ? finding(
+          "invalid-link",
+        )`The row has options or product terms, but no product. Fill in its product column.`
       : undefined;
   if (!joins && hasTerms)
-    return `An import cannot change the terms of the product ${quoteCellText(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
+    return finding(
+      "invalid-link",
+    )`An import cannot change the terms of the product ${{ name }}. Change them ${byInterface("with PATCH /product-groups", "on the product's page")}, and undo the edit here, or delete the column "product terms".`;
   if (!joins && !hasOptions) return undefined;
   const wrong = joins ? (textProblem(name) ?? newNameProblem(name)) : undefined;
-  if (wrong !== undefined) return `The product ${quoteCellText(name)} ${wrong}.`;
+  if (wrong !== undefined) return finding("invalid-link")`The product ${{ name }} ${wrong}.`;
   const options = hasOptions ? readOptions(row.options ?? []) : undefined;
-  if (typeof options === "string") return options;
+  if (options instanceof Finding) return options;
   const terms = joins && row.productTerms !== undefined ? readProductTerms(row.productTerms) : undefined;
-  if (typeof terms === "string") return terms;
+  if (terms instanceof Finding) return terms;
   return { name, ...(options && { options }), ...(terms && { terms }) };
 }
 
-function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
-  if (pairs.length > optionsPerItem) return `An item can have at most ${optionsPerItem} options.`;
+function readOptions(pairs: readonly Pair[]): readonly Pair[] | Finding {
+  if (pairs.length > optionsPerItem)
+    return finding("invalid-link")`An item can have at most ${optionsPerItem} options.`;
   const options = pairs.map(({ name, value }) => ({
     name: comparableText(name),
     value: comparableText(value),
@@ -94,40 +101,48 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
     if (name === "" || value === "")
       return `The option ${quoteCellText(name + value)} needs a name and a value, as in "size=42; color=red".`;
     const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
-    if (wrong !== undefined) return `The option ${quoteCellText(`${name}=${value}`)} ${wrong}.`;
+    if (wrong !== undefined)
+      return finding("invalid-link")`The option ${{ value: `${name}=${value}` }} ${wrong}.`;
   }
   return hasRepeatedName(options.map(({ name }) => name))
-    ? "The row has an option twice. Delete one."
+    ? finding("invalid-link")`The row has an option twice. Delete one.`
     : options;
 }
 
-function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | string {
+function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | Finding {
   const terms: Partial<Record<TermName, string>> = {};
   for (const { name, value } of pairs) {
     const column = productTermNames.find((one) => one === findColumnByName(name));
     if (column === undefined || (termKindOf(column) === "count" && !/^\d+$/.test(value)))
-      return `${quoteCellText(`${name}=${value}`)} is not a product term. Write terms as in "max per customer=1; retired=no".`;
+      return finding(
+        "invalid-link",
+      )`${{ value: `${name}=${value}` }} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[column] = value;
   }
   const row = { line: 0, terms };
   const change = saleDatesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
   // `change` can be used as the new product's terms of sale: a new product has no terms to remove, so `change` contains
   // no `null`.
-  return typeof change === "string" || Object.keys(change).length > 0
-    ? (change as ItemTerms | string)
+  return change instanceof Finding || Object.keys(change).length > 0
+    ? (change as ItemTerms | Finding)
     : undefined;
 }
 
-function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | string {
-  if (pairs.length > usesPerItem) return `The uses column can list at most ${usesPerItem} items.`;
+function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | Finding {
+  if (pairs.length > usesPerItem)
+    return finding("invalid-link")`The uses column can list at most ${usesPerItem} items.`;
   const uses = pairs.map(({ name, value }) => ({
     name,
     units: /^\d*$/.test(value) ? Number(value || 1) : 0,
   }));
   const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
   if (wrong !== undefined)
-    return `The use of ${quoteCellText(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
+    return finding(
+      "invalid-link",
+    )`The use of ${{ item: wrong.name }} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
   return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
-    ? "The row uses an item twice. List it once in the uses column, with the sum of the units."
+    ? finding(
+        "invalid-link",
+      )`The row uses an item twice. List it once in the uses column, with the sum of the units.`
     : uses;
 }

@@ -1,7 +1,13 @@
-/** Describes a row's change for the list that an import shows to the user. */
+/** Describes an import's changes for the user: row by row, and as a preview of the values that change most. */
 
+import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
+import type { TermName } from "../../../market/items/term-declarations.ts";
+import { importLimits } from "../findings/limits.ts";
+import type { TextField } from "../interpret/columns/exported-item.ts";
+import type { LinkColumn } from "../interpret/columns/link-columns.ts";
 import { formatLinkCell, formatPairsCell } from "../interpret/columns/link-columns.ts";
 import type { ItemDifference } from "./item-comparison.ts";
+import type { LinksChange } from "./link-comparison.ts";
 
 export interface ListedChange {
   readonly line: number;
@@ -14,9 +20,9 @@ export interface ListedChange {
   readonly values: object;
 }
 
-export function toListedChange(line: number, change: ItemDifference): ListedChange {
-  const { product, uses } = change.links;
-  const links = {
+/** Formats the changed product and components as in a spreadsheet's cells. */
+function formatLinks({ product, uses }: LinksChange): Partial<Record<LinkColumn, string | null | undefined>> {
+  return {
     ...(product !== undefined && { product: product?.name ?? null }),
     ...(product?.options && { options: formatPairsCell(product.options) ?? null }),
     ...(product?.terms && {
@@ -26,6 +32,10 @@ export function toListedChange(line: number, change: ItemDifference): ListedChan
       uses: formatPairsCell(uses.map(({ name, units }) => ({ name, value: String(units) }))) ?? null,
     }),
   };
+}
+
+export function toListedChange(line: number, change: ItemDifference): ListedChange {
+  const links = formatLinks(change.links);
   const { name } = change.item;
   if (change.kind === "added") {
     const { stocks = [], ...item } = change.item;
@@ -35,4 +45,62 @@ export function toListedChange(line: number, change: ItemDifference): ListedChan
   const { texts, terms, stocks = [], ...edit } = change.edit;
   const deltas = Object.fromEntries(stocks.map(({ location, delta }) => [`delta @ ${location}`, delta]));
   return { line, name, kind: "changed", values: { ...texts, ...terms, ...edit, ...deltas, ...links } };
+}
+
+/** One value of an existing item that changes. `null` means that it is not set. */
+interface ChangedValue {
+  readonly line: number;
+  readonly name: string;
+  readonly field: string;
+  readonly location?: string;
+  readonly before: string | number | boolean | null;
+  readonly after: ChangedValue["before"];
+}
+
+/** A change from 0 is the largest. A value that is no amount comes after all amounts. */
+function relativeChange({ field, before, after }: ChangedValue): number {
+  if (field !== "priceMinor" && field !== "onHand") return -1;
+  return Math.min(Math.abs(Number(after) / Number(before) - 1), Number.MAX_VALUE);
+}
+
+export class ChangePreview {
+  count = 0;
+  #values: ChangedValue[] = [];
+
+  add(line: number, change: ItemDifference): void {
+    if (change.kind === "added") return;
+    const { item, edit } = change;
+    const list = (
+      field: string,
+      before: ChangedValue["before"] = null,
+      after: ChangedValue["after"] = null,
+      at = {},
+    ): void => {
+      this.count++;
+      if (
+        this.#values.push({ line, name: item.name, field, ...at, before, after }) ===
+        2 * importLimits.previewed
+      )
+        this.#values = this.largest();
+    };
+    if (edit.priceMinor !== undefined) list("priceMinor", item.priceMinor, edit.priceMinor);
+    for (const { location, delta } of [
+      { location: defaultLocation, delta: edit.delta },
+      ...(edit.stocks ?? []),
+    ]) {
+      const before = onHand(stockAt(item, location));
+      if (delta) list("onHand", before, before + delta, { location });
+    }
+    for (const [field, text] of Object.entries(edit.texts ?? {})) list(field, item[field as TextField], text);
+    for (const [term, value] of Object.entries(edit.terms ?? {}))
+      list(term, item.terms?.[term as TermName], value);
+    for (const [column, cell] of Object.entries(formatLinks(change.links)))
+      list(column, formatLinkCell(column as LinkColumn, item.links), cell);
+  }
+
+  /** Returns the values that a reply lists, the largest relative change first. */
+  largest(): ChangedValue[] {
+    const sorted = this.#values.toSorted((a, b) => relativeChange(b) - relativeChange(a) || a.line - b.line);
+    return sorted.slice(0, importLimits.previewed);
+  }
 }

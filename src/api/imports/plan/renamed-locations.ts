@@ -1,22 +1,36 @@
 /**
- * Detects a location that may have been renamed in the system that wrote the file. The import would add units under
- * the new name, and keep those under the old name, so that they could be sold twice.
- */
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
+ * Detects a location that may have been renamed in the system that wrote the file. The import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
+import { emptyingAdvice } from "../match/import-locations.ts";
+import { useNewLocation } from "../findings/remedies.ts";
+import { finding } from "../findings/finding.ts";
+import { unworded } from "../findings/remedies.ts";
+import { useSameLocation } from "../findings/remedies.ts";
+import { nameLocation } from "../findings/remedies.ts";
+import { phrase } from "../findings/finding.ts";
+import { Finding } from "../findings/finding.ts";
+import { stockAt } from "../../../market/items/item-stock.ts";
+import { onHand } from "../../../market/items/item-stock.ts";
+import { stockByLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
+import type { StockChange } from "./stock-comparison.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { FileProblem } from "../findings/file-problem.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
 import { listHeadings } from "../interpret/columns/column-choice.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { rowQuantities, type StockChange } from "./stock-comparison.ts";
 
-export const emptyingAdvice = (location: string): string =>
-  `empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${location}`)}`;
+
+
+/** The stock that an item has after the import, at the locations in question. */
+type Total = { readonly line: number; readonly item: string; readonly after: number };
 
 export class RenamedLocationDetector {
-  readonly #items: { omitted: string[]; doubtful: string[]; before: number; total: FileProblem[] }[] = [];
+  readonly #items: { omitted: string[]; doubtful: string[]; before: number; total: Total[] }[] = [];
   readonly #file: ItemFile;
   readonly #isAdded: (location: string) => boolean;
 
@@ -51,30 +65,45 @@ export class RenamedLocationDetector {
     });
     const before = places.reduce((sum, place) => sum + onHand(place), 0);
     const after = stocks.reduce((sum, stock) => sum + stock.delta, before + delta);
-    const problem = `The total of ${quoteCellText(item.name)} goes from ${before} to ${after}.`;
-    const total = delta > 0 || stocks.length > 0 ? [{ line: row.line, problem }] : [];
+    const total = delta > 0 || stocks.length > 0 ? [{ line: row.line, item: item.name, after }] : [];
     if (doubtful.length > 0) this.#items.push({ omitted, doubtful, before, total });
   }
 
   /** Returns the doubtful locations that lack an answer, and a question for each, followed by the items' totals. */
-  doubts(isAnswered: (name: string) => boolean): [string[], FileProblem[]] {
+  doubts(isAnswered: (name: string) => boolean): [string[], Finding[]] {
     const names = [...new Set(this.#items.flatMap(({ doubtful }) => doubtful))].filter(
       (at) => !isAnswered(at),
     );
     const items = this.#items.filter(({ doubtful }) => doubtful.some((name) => names.includes(name)));
     // The advice names the first omitted location, which should be one with stock.
     const byStock = items.toSorted((a, b) => Math.sign(b.before) - Math.sign(a.before));
-    const question = (name: string): FileProblem => {
+    const question = (name: string): Finding => {
       const omitted = [
         ...new Set(byStock.flatMap((item) => (item.doubtful.includes(name) ? item.omitted : []))),
       ];
+      const [first = ""] = omitted;
       const alternative =
         name === defaultLocation
-          ? `where the units are: in the file, or for rows without a location as in --location ${quoteForShell(`${omitted[0]}`)}`
-          : `which one it is, as in --same-location ${quoteForShell(`${name}=${omitted[0]}`)}`;
-      const problem = `The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${quoteCellText(name)}, and does not name ${listHeadings(omitted)} for items that are stocked there. If these are the same units, they count twice. Before importing, say --new-location ${quoteForShell(name)}, or ${alternative}. If the units are already at ${quoteCellText(name)} too, first ${emptyingAdvice(name)}.`;
-      return { problem };
+          ? phrase`where the units are: in the file, or for rows without a location ${nameLocation(first)}`
+          : phrase`which one it is, as in ${useSameLocation(name, first)}`;
+      const others = omitted.slice(1).map((other) => unworded(useSameLocation(name, other)));
+      const offer =
+        name === defaultLocation
+          ? alternative
+          : others.reduce((all, one) => phrase`${all}${one}`, alternative);
+      return finding(
+        "renamed-location",
+      )`The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${{ location: name }}, and does not name ${{ omitted }} for items that are stocked there. If these are the same units, they count twice. Before importing, say ${useNewLocation(name)}, or ${offer}. If the units are already at ${{ location: name }} too, first ${emptyingAdvice(name)}.`;
     };
-    return [names, [...names.map(question), ...items.flatMap(({ total }) => total)]];
+    const totals = items.flatMap(({ before, total }) =>
+      total.map(
+        ({ line, item, after }) =>
+          finding(
+            "renamed-location",
+            line,
+          )`The total of ${{ item }} goes from ${{ before }} to ${{ after }}.`,
+      ),
+    );
+    return [names, [...names.map(question), ...totals]];
   }
 }

@@ -4,9 +4,10 @@
  */
 
 import { totalHintPattern } from "../cells/total-words.ts";
-import type { Choice, FileProblem } from "../findings/file-problem.ts";
+import type { Choice } from "../findings/finding.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import type { Answers } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
-import type { Answers } from "../interpret/stock-doubts.ts";
 
 export interface CountedRow {
   readonly line: number;
@@ -117,7 +118,7 @@ function ruleChoices(id: string, groups: readonly CountedGroup[]): readonly Choi
   });
 }
 
-function groupQuestion(group: CountedGroup): FileProblem {
+function groupQuestion(group: CountedGroup): Finding {
   const { rows } = group;
   const id = questionId(rows);
   const likely = [rows.filter(namesBin), withoutRunningTotals(rows)]
@@ -129,28 +130,31 @@ function groupQuestion(group: CountedGroup): FileProblem {
     const label = `Only ${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
     choices.set(label, { answer: `${id}=${lines.join("+")}`, label, units: sumOf(some) });
   }
-  return {
-    ...(rows[0] && { line: rows[0].line }),
-    problem: `${describeGroup(group)}. Which rows add up to its stock? If no choice fits, empty the quantities of the subtotals and of the outdated counts.`,
-    choices: [...ruleChoices(id, [group]), ...choices.values()],
-  };
+  const question = finding(
+    "repeated-count",
+    rows[0]?.line,
+  )`${describeGroup(group)}. Which rows add up to its stock? If no choice fits, empty the quantities of the subtotals and of the outdated counts.`;
+  return question.with({ choices: [...ruleChoices(id, [group]), ...choices.values()] });
 }
 
 /** Asks about the groups that `countedUnits` left open: first about all at once, and then about each that remains. */
 export function* repeatedCountQuestions(
   groups: readonly CountedGroup[],
   answers: Answers,
-): Iterable<FileProblem> {
+): Iterable<Finding> {
   // With a column for each location, several groups share their lines, and so their question.
   if (answers.has("rows"))
     for (const group of new Map(groups.map((one) => [questionId(one.rows), one])).values())
       yield groupQuestion(group);
   else if (groups.length > 0)
-    yield {
-      problem: `Several rows count the same item, and may be bins, recounts or subtotals: ${listSome(groups, "; ", describeGroup)}. How do they add up?`,
-      choices: [
-        ...ruleChoices("rows", groups),
-        { answer: "rows=each", label: "Choose the rows of each item" },
-      ],
-    };
+    yield finding(
+      "repeated-count",
+    )`Several rows count the same item, and may be bins, recounts or subtotals: ${listSome(groups, "; ", describeGroup)}. How do they add up?`.with(
+      {
+        choices: [
+          ...ruleChoices("rows", groups),
+          { answer: "rows=each", label: "Choose the rows of each item" },
+        ],
+      },
+    );
 }

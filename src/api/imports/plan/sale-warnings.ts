@@ -1,26 +1,33 @@
 /** Warns when an imported row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
+
 import { onHand } from "../../../market/items/item-stock.ts";
 import { requiresShipping } from "../../../market/items/item-table.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import { byInterface } from "../findings/remedies.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 
 /**
  * Returns the warnings for an imported row. The texts do not mention the item, so that equal warnings of many rows can
  * be reported once.
  */
-export function rowSaleWarnings(change: ItemDifference): readonly string[] {
+export function rowSaleWarnings(change: ItemDifference): readonly Finding[] {
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;
-    return priceMinor === 0 && !terms?.retired ? ["The new item has the price 0, so it is given away."] : [];
+    return priceMinor === 0 && !terms?.retired
+      ? [finding("sale-change")`The new item has the price 0, so it is given away.`]
+      : [];
   }
   const { priceMinor, terms = {} } = change.edit;
   return [
-    priceMinor === 0 && "The price falls to 0, so the item is given away.",
-    terms.retired === null && "The item was retired, and goes on sale again.",
-    terms.hidden === null && "The item was hidden, and becomes visible to buyers.",
-    terms.coversBundles === null && "The item's dates and limits no longer apply to the bundles that use it.",
+    priceMinor === 0 && finding("sale-change")`The price falls to 0, so the item is given away.`,
+    terms.retired === null && finding("sale-change")`The item was retired, and goes on sale again.`,
+    terms.hidden === null && finding("sale-change")`The item was hidden, and becomes visible to buyers.`,
+    terms.coversBundles === null &&
+      finding("sale-change")`The item's dates and limits no longer apply to the bundles that use it.`,
     terms.requiresShipping === null &&
-      "The item no longer requires shipping, so its later orders are not listed as orders to ship.",
+      finding(
+        "sale-change",
+      )`The item no longer requires shipping, so its later orders are not listed as orders to ship.`,
   ].filter((note) => note !== false);
 }
 
@@ -28,12 +35,14 @@ export function rowSaleWarnings(change: ItemDifference): readonly string[] {
  * Warns if an imported row turns on `requiresShipping` for an item that already has orders, because the setting applies
  * only to new orders.
  */
-export function unshippedOrdersWarning(change: ItemDifference): string | undefined {
+export function unshippedOrdersWarning(change: ItemDifference): Finding | undefined {
   if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
   const { item } = change;
   // `volume` (the units sold) omits units that were sold inside bundles. So also check whether fewer units are on hand
   // than were supplied.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
-  return `${quoteCellText(item.name)} now requires shipping, but its earlier orders are not listed as orders to ship. Find them with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true.`;
+  return finding(
+    "sale-change",
+  )`${{ item: item.name }} now requires shipping, but its earlier orders are not listed as orders to ship. Find them ${byInterface(`with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true`, "among the orders of this item")}.`;
 }

@@ -11,18 +11,19 @@ import {
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { nameLocation, useJob, without } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
 import type { QuantityMeaning } from "../interpret/columns/quantity-meaning.ts";
-import { columnFlag } from "../interpret/columns/user-column-mapping.ts";
+import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 
 export interface StockOptions {
-  /**
-   * Whether a row's quantity replaces the stock of an existing item. Ignored for rows from Bazaar's own export, which
-   * have an `as exported` cell.
-   */
-  readonly setStock: boolean;
+  /** In a count, a row's quantity replaces the stock of an existing item, unless it has a cell `as exported`. */
+  readonly job: Job;
   /**
    * Returns whether the file's quantities at a location include the held and committed units. The default is `onHand`,
    * which includes them.
@@ -61,51 +62,50 @@ export interface StockComparison {
    */
   readonly keptStock: boolean;
   /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
-  readonly note?: string;
+  readonly note?: Finding;
 }
 
-/** The row's quantities at all locations, including `default`. */
-export function rowQuantities({ quantity, stocks = [] }: ItemFileRow): readonly ImportedLocationStock[] {
-  return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
-}
+const stockLimitProblem = (quantity: number, maxStock: number): Finding =>
+  finding(
+    "stock-limit",
+  )`A stock of ${{ quantity }} is more than this market allows: ${{ maxStock }} at most.`;
 
-const stockLimitMessage = (quantity: number, maxStock: number): string =>
-  `A stock of ${quantity} is more than this market allows: ${maxStock} at most.`;
-
-const readAsOnHandNote =
-  'The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".';
-const readAsAvailableNote =
-  'The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".';
+const readAsOnHandNote = finding(
+  "stock-meaning",
+)`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
+const readAsAvailableNote = finding(
+  "stock-meaning",
+)`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
 
 /** An export's unedited quantities leave out the reserved units, which a count would deduct again. */
-export const countedExportAdvice =
-  "If you counted the shelf, empty the quantities that you did not count, and use `bazaar count`.";
+export const countedExportAdvice = phrase`If you counted the shelf, empty the quantities that you did not count, and use ${useJob("count")}.`;
 
-const quantityTooLargeMessage = "The quantity is too large.";
+const quantityTooLarge = finding("stock-limit")`The quantity is too large.`;
 const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
 
-/** Returns an error message if a new item's quantities are invalid. */
-export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
+/** Returns a finding if a new item's quantities are invalid. */
+export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): Finding | undefined {
   const stocks = rowQuantities(row);
-  if (stocks.some(isTooLarge)) return quantityTooLargeMessage;
+  if (stocks.some(isTooLarge)) return quantityTooLarge;
   const sum = stocks.reduce((sum, { location, quantity }) => sum + (aside?.has(location) ? 0 : quantity), 0);
-  return sum > maxStock ? stockLimitMessage(sum, maxStock) : undefined;
+  return sum > maxStock ? stockLimitProblem(sum, maxStock) : undefined;
 }
 
 /**
- * Returns how a row changes an item's stock, or an error message. The row's locations must be spelt as in the market.
+ * Returns how a row changes an item's stock, or a finding. The row's locations must be spelt as in the market.
  */
 export function compareStocks(
   row: ItemFileRow,
   item: ItemRow,
   options: StockOptions,
-): StockComparison | string {
-  const { setStock, maxStock, aside } = options;
+): StockComparison | Finding {
+  const { maxStock, aside } = options;
+  const setStock = options.job.kind === "count";
   const given = rowQuantities(row);
-  if (given.some(isTooLarge)) return quantityTooLargeMessage;
+  if (given.some(isTooLarge)) return quantityTooLarge;
   const isCount = setStock && row.exported === undefined && given.length > 0;
   const count = isCount ? replacementQuantities(row, item, options) : { stocks: given };
-  if (typeof count === "string") return count;
+  if (count instanceof Finding) return count;
   const { stocks } = count;
   let { note } = count;
   const changes: { location: string; delta: number; supplied: number }[] = [];
@@ -113,9 +113,8 @@ export function compareStocks(
   let added = 0;
   for (const { location, quantity } of stocks) {
     const place = stockAt(item, location);
-    const about =
-      quoteCellText(item.name) +
-      (location === defaultLocation && !item.places ? "" : ` at ${quoteCellText(location)}`);
+    const at = location === defaultLocation && !item.places ? "" : phrase` at ${{ location }}`;
+    const about = phrase`${{ item: item.name }}${at}`;
     const meaning = options.meaningAt?.(location) ?? "onHand";
     const delta = isCount
       ? deltaToReachQuantity(row, quantity, meaning, place, about)
@@ -125,18 +124,23 @@ export function compareStocks(
           { ...place, supplied: netStockAdjustment(item, location) },
           about,
         );
-    if (typeof delta === "string") return delta;
+    if (delta instanceof Finding) return delta;
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
-      note =
-        "The edited quantity is not applied, because the stock has already been changed by the same amount since the export.";
+      note = finding(
+        "stock-meaning",
+      )`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
     if (!delta) continue;
     if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
       note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
     if (item.links?.hasNoStock)
-      return `${quoteCellText(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
+      return finding(
+        "no-own-stock",
+      )`${{ item: item.name }} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
-      return `The free stock of ${about} is ${place.quantity}, so ${-delta} cannot be removed.`;
+      return finding(
+        "stock-limit",
+      )`The free stock of ${about} is ${place.quantity}, so ${-delta} cannot be removed.`;
     changes.push({ location, delta, supplied: place.supplied });
     if (!aside?.has(location)) added += delta;
   }
@@ -145,20 +149,26 @@ export function compareStocks(
     if (quantity <= 0 || stocks.some((at) => at.location === location)) continue;
     keptStock ||= !setStock;
     if (!setStock) continue;
-    note ??= "The item's free units are removed from the locations that no longer stock it.";
+    note ??= finding(
+      "stock-meaning",
+    )`The item's free units are removed from the locations that no longer stock it.`;
     changes.push({ location, delta: -quantity, supplied });
     if (!aside?.has(location)) added -= quantity;
   }
   if (added > 0 && isCount && requiresShipping(item))
-    note ??=
-      "The count raises the stock. If parcels have left since the count, their units would be sold again.";
+    note ??= finding(
+      "stock-meaning",
+    )`The count raises the stock. If parcels have left since the count, their units would be sold again.`;
   if (added > 0 && !isCount && setStock && item.committed)
-    return `For ${quoteCellText(item.name)}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without --set-stock.`;
+    return finding(
+      "reserved-units",
+    )`For ${{ item: item.name }}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without ${without("setStock")}.`;
   if (added > 0 && !isCount && item.committed !== undefined)
-    note ??=
-      "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
+    note ??= finding(
+      "stock-meaning",
+    )`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
   const stock = ownQuantity(item) + added;
-  if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitMessage(stock, maxStock);
+  if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitProblem(stock, maxStock);
   return { change: toStockChange(changes), keptStock, ...(note && { note }) };
 }
 
@@ -180,58 +190,75 @@ function replacementQuantities(
   row: ItemFileRow,
   item: ItemRow,
   { listsAllStores, mayHaveTotals, requiresLocation }: StockOptions,
-): { readonly stocks: readonly ImportedLocationStock[]; readonly note?: string } | string {
+): { readonly stocks: readonly ImportedLocationStock[]; readonly note?: Finding } | Finding {
   const stocks = rowQuantities(row);
   const { held, committed = 0 } = stockAt(item);
   const atDefault = onHand(stockAt(item));
   const elsewhere = onHand(item) - atDefault;
   const isOnlyElsewhere = atDefault === 0 && item.places !== undefined;
   if (requiresLocation && !row.namesDefault && isOnlyElsewhere && (row.quantity ?? 0) > 0)
-    return `${quoteCellText(item.name)} is stocked only at other locations than "default", and has a total of ${elsewhere}, to which the file would add ${row.quantity}. Say where its units are, as in --location default.`;
+    return finding(
+      "missing-location",
+    )`${{ item: item.name }} is stocked only at other locations than "default", and has a total of ${{ elsewhere }}, to which the file would add ${row.quantity}. Say where its units are, ${nameLocation("default")}.`;
   if (row.stocks === undefined && (elsewhere > 0 || isOnlyElsewhere)) {
     if (mayHaveTotals && elsewhere > 0 && row.quantity !== atDefault)
-      return `${quoteCellText(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
-    const note =
-      'The quantity replaces only the stock at "default". The item keeps its units at other locations.';
+      return finding(
+        "missing-location",
+      )`${{ item: item.name }} has ${{ elsewhere }} units at other locations than "default", and the file's quantity may include them. Say where its units are, ${nameLocation("default")}, or leave them out with ${useColumn("quantity", "")}.`;
+    const note = finding(
+      "stock-meaning",
+    )`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
     return { stocks, note };
   }
   if (row.quantity !== undefined || atDefault === 0) return { stocks };
   if (!listsAllStores)
     return {
       stocks,
-      note: 'The item also keeps its units at "default", for which the file has no quantity.',
+      note: finding(
+        "stock-meaning",
+      )`The item also keeps its units at "default", for which the file has no quantity.`,
     };
   if (committed > 0)
-    return `For ${quoteCellText(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
+    return finding(
+      "reserved-units",
+    )`For ${{ item: item.name }}, ${{ committed }} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
   if (held > 0)
-    return `For ${quoteCellText(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+    return finding(
+      "reserved-units",
+    )`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
     stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
     note: `The stores' quantities replace the units that the item had at "default".`,
   };
 }
 
-/** Returns how many units to add at a location so that its stock matches a counted quantity, or an error message. */
+/** Returns how many units to add at a location so that its stock matches a counted quantity, or a finding. */
 function deltaToReachQuantity(
   row: ItemFileRow,
   quantity: number,
   meaning: QuantityMeaning,
   place: LocationStock,
-  about: string,
-): number | string {
+  about: Phrase,
+): number | Finding {
   const { held, committed = 0, location } = place;
   const reserved = onHand(place) - place.quantity;
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
-    return `For ${about}, ${reserved} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${quantity} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+    return finding(
+      "reserved-units",
+    )`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
   // The other shop system's quantity may already exclude units that are sold but not yet shipped. Add those back,
   // because the market subtracts them itself.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
   if (counted < held && held <= reserved)
-    return `For ${about}, ${held} units are held for customers, so the counted quantity of ${counted} is too low. Count again, or release holds first.`;
+    return finding(
+      "reserved-units",
+    )`For ${about}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
   if (counted < reserved)
-    return `For ${about}, ${reserved} units are held or sold and not yet shipped, so the counted quantity of ${counted} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${JSON.stringify(location)}.`;
+    return finding(
+      "reserved-units",
+    )`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${{ location }}.`;
   return counted - onHand(place);
 }
 
@@ -239,21 +266,23 @@ function deltaToReachQuantity(
  * Returns how many units to add at a location for a quantity that was edited in an exported file. Only the difference
  * from the exported quantity is applied, so that sales since the export are kept. If the stock has already been
  * adjusted by exactly that difference, the file was imported before, and the result is 0. Returns `undefined` if the
- * quantity is ignored, and an error message if it is ambiguous.
+ * quantity is ignored, and a finding if it is ambiguous.
  */
 function deltaFromEditedExport(
   { exported }: ItemFileRow,
   quantity: number,
   place: LocationStock,
-  about: string,
-): number | undefined | string {
+  about: Phrase,
+): number | undefined | Finding {
   if (exported === undefined) return quantity === place.quantity ? 0 : undefined;
   const before = exported.stockAt(place.location);
   const difference = quantity - before.quantity;
   const since = place.supplied - before.supplied;
   if (difference === 0 || since === difference) return 0;
   if (since === 0) return difference;
-  return `The stock of ${about} was changed since this file was exported: it was adjusted by ${since}, not counting orders. Export again, and repeat the edit.`;
+  return finding(
+    "outdated-export",
+  )`The stock of ${about} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Iterates over a table's data records, which are those below its heading row. */
 
+import { type Finding, finding } from "../findings/finding.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
 import { decodeText, type TextEncoding } from "./text-encoding.ts";
@@ -42,26 +43,29 @@ function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell === "" || cell === "```");
 }
 
-/** Returns an error message if the record's cells may not be under their headings. */
+/** Returns a finding if the record's cells may not be under their headings. */
 export function recordProblem(
   { cells, isUnclosed }: TableRecord,
   { headings, isSheet }: HeadingRow,
-): string | undefined {
+): Finding | undefined {
   if (isUnclosed)
-    return "A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.";
+    return finding(
+      "malformed-row",
+    )`A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.`;
   if (isSheet || !cells.some((cell, i) => i >= headings.length && cell !== "")) return undefined;
-  return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
+  return finding(
+    "malformed-row",
+  )`The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.`;
 }
 
-/** Calls `visit` for each record, and awaits `pause` at each `yieldPoint` marker. Returns the number of records. */
+/** Calls `visit` for each record, and yields to the event loop at each `yieldPoint` marker. Returns the number of records. */
 export async function visitRecords<Record>(
   records: PausableIterable<Record>,
-  pause: () => Promise<void>,
   visit: (record: Record) => void,
 ): Promise<number> {
   let count = 0;
   for (const record of records) {
-    if (record === yieldPoint) await pause();
+    if (record === yieldPoint) await setImmediate();
     else {
       visit(record);
       count++;

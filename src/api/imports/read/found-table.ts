@@ -1,8 +1,12 @@
 /** Finds the table in an uploaded file, which is either the whole text file or one sheet of a workbook. */
 
-import type { FileProblem } from "../findings/file-problem.ts";
-import { listHeadings } from "../interpret/columns/column-choice.ts";
+import { quoteCsvCell } from "../cells/workbook-cells.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { importLimits } from "../findings/limits.ts";
+import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
 import type { HeadingRow } from "./heading-row.ts";
+import { readRecords } from "./table-records.ts";
 import { decodeText, detectEncoding, type TextEncoding } from "./text-encoding.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 import type { SheetText } from "./xlsx/workbook-sheets.ts";
@@ -11,28 +15,25 @@ import type { SheetText } from "./xlsx/workbook-sheets.ts";
 export interface TableOptions {
   readonly encoding?: string;
   readonly sheet?: string;
+  readonly job: Job;
 }
 
 /** How to recognize one kind of table, such as items or parcels. */
 export interface TableKind<Header> {
   /** `start` is the beginning of the table's text. */
-  findHeader(start: string, isSheet: boolean): Header | FileProblem;
+  findHeader(start: string, isSheet: boolean): Header | Finding;
   /** How likely a sheet with this header is the table. A sheet with an error in a recognized heading row scores 2. */
   score(header: Header): number;
-  /** The error if these sheets are equally likely. Without it, the first is read, and the others cause a warning. */
-  severalSheetsProblem?(names: readonly string[]): string;
+  /** Whether the user must choose between equally likely sheets. Otherwise the first is read, with a warning. */
+  readonly needsOneSheet: boolean;
 }
 
 export interface FoundTable<Header = HeadingRow> {
   readonly bytes: Uint8Array;
   readonly encoding: TextEncoding;
   readonly header: Header;
-  /** The sheet that was read, if the file is a workbook. `others` lists the unread sheets that have any content. */
-  readonly sheet?: {
-    readonly name: string;
-    readonly others: readonly string[];
-    readonly hiddenLines: ReadonlySet<number>;
-  };
+  /** The sheet that was read, if the file is a workbook. `others` are the unread sheets that have any content. */
+  readonly sheet?: SheetText & { readonly others: readonly SheetText[] };
 }
 
 export const withoutHiddenRows = <Header extends HeadingRow>(
@@ -40,21 +41,25 @@ export const withoutHiddenRows = <Header extends HeadingRow>(
 ): FoundTable<Header> =>
   table.sheet ? { ...table, header: { ...table.header, omittedLines: table.sheet.hiddenLines } } : table;
 
-export const unreadSheetWarnings = ({ sheet }: FoundTable): string[] =>
-  sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
+export function unreadSheetWarnings({ sheet }: FoundTable): Finding[] {
+  const sheets = sheet?.others.map(({ name }) => name) ?? [];
+  return sheets.length > 0 ? [finding("unread-sheet")`These sheets were not read: ${{ sheets }}.`] : [];
+}
 
+/** Returns the table without the hidden parts that the job's answers leave out. */
 export async function findTable<Header extends HeadingRow>(
   bytes: Uint8Array,
   kind: TableKind<Header>,
   options: TableOptions,
-  pause: () => Promise<void>,
-): Promise<FoundTable<Header> | FileProblem> {
-  if (bytes.length === 0) return { problem: "The file is empty." };
-  if (isWorkbook(bytes)) return await findSheet(bytes, kind, options, pause);
+): Promise<FoundTable<Header> | Finding> {
+  if (bytes.length === 0) return finding("unreadable-file")`The file is empty.`;
+  if (isWorkbook(bytes)) return await findSheet(bytes, kind, options);
   if (options.sheet !== undefined)
-    return { problem: "The file is not a workbook, so it has no sheets. Leave out --sheet." };
-  const encoding = await detectEncoding(bytes, options.encoding, pause);
-  return "problem" in encoding ? encoding : findTableInText(bytes, encoding, kind, false);
+    return finding(
+      "which-sheet",
+    )`The file is not a workbook, so it has no sheets. Leave out ${without("sheet")}.`;
+  const encoding = await detectEncoding(bytes, options.encoding);
+  return encoding instanceof Finding ? encoding : findTableInText(bytes, encoding, kind, false);
 }
 
 function findTableInText<Header extends HeadingRow>(
@@ -62,10 +67,10 @@ function findTableInText<Header extends HeadingRow>(
   encoding: TextEncoding,
   kind: TableKind<Header>,
   isSheet: boolean,
-): FoundTable<Header> | FileProblem {
+): FoundTable<Header> | Finding {
   const [start = ""] = decodeText(bytes, encoding);
   const header = kind.findHeader(start, isSheet);
-  return "problem" in header ? header : { bytes, encoding, header };
+  return header instanceof Finding ? header : { bytes, encoding, header };
 }
 
 const utf8Encoding = { label: "utf-8", skipped: 0, isAssumed: false } as const;
@@ -74,29 +79,51 @@ async function findSheet<Header extends HeadingRow>(
   workbook: Uint8Array,
   kind: TableKind<Header>,
   options: TableOptions,
-  pause: () => Promise<void>,
-): Promise<FoundTable<Header> | FileProblem> {
-  const score = (table: FoundTable<Header> | FileProblem): number =>
-    "problem" in table ? (table.line === undefined ? 0 : 2) : kind.score(table.header);
+): Promise<FoundTable<Header> | Finding> {
+  const score = (table: FoundTable<Header> | Finding): number =>
+    table instanceof Finding ? (table.details.line === undefined ? 0 : 2) : kind.score(table.header);
   const all = await readWorkbook(workbook);
-  if ("problem" in all) return all;
-  const sheets = all.filter(({ bytes }) => bytes.length > 0);
-  const names = sheets.map(({ name }) => name);
-  const tables: (SheetText & { readonly table: FoundTable<Header> | FileProblem })[] = [];
-  for (const { name, bytes, hiddenLines } of sheets) {
-    if (options.sheet !== undefined && options.sheet.toLowerCase() !== name.toLowerCase()) continue;
-    tables.push({ name, bytes, hiddenLines, table: findTableInText(bytes, utf8Encoding, kind, true) });
-    await pause();
+  if ("problem" in all) return finding("unreadable-file")`${all.problem}`;
+  const { answers } = options.job;
+  const sheets = all.filter(
+    (one) => one.bytes.length > 0 && !(one.isHidden && answers.get("hidden-sheet") === "skip"),
+  );
+  if (sheets.length === 0) return finding("unreadable-file")`The workbook is empty.`;
+  const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
+  for (const sheet of sheets) {
+    if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
+    const bytes = answers.get("hidden-columns") === "skip" ? await withoutHiddenColumns(sheet) : sheet.bytes;
+    tables.push({ sheet, table: findTableInText(bytes, utf8Encoding, kind, true) });
+    await setImmediate();
   }
   const most = Math.max(...tables.map(({ table }) => score(table)));
   const best = tables.filter(({ table }) => score(table) === most);
-  const [first] = best;
-  if (names.length === 0) return { problem: "The workbook is empty." };
-  if (first === undefined)
-    return { problem: `--sheet names no sheet that has content. Choose one of ${listHeadings(names)}.` };
-  if (best.length > 1 && most > 0 && kind.severalSheetsProblem)
-    return { problem: kind.severalSheetsProblem(best.map(({ name }) => name)) };
-  const { name, table, hiddenLines } = first;
-  const others = options.sheet === undefined ? names.filter((other) => other !== name) : [];
-  return "problem" in table ? table : { ...table, sheet: { name, others, hiddenLines } };
+  if (best[0] === undefined) {
+    const names = sheets.map(({ name }) => name);
+    return finding(
+      "which-sheet",
+    )`${byInterface("--sheet names", "The chosen name fits")} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
+  }
+  const { sheet, table } = best[0];
+  if (best.length > 1 && most > 0 && kind.needsOneSheet) {
+    const names = best.map((one) => one.sheet.name);
+    return finding(
+      "which-sheet",
+    )`Several sheets may have the items: ${{ sheets: names }}. Choose one${chooseSheet(`, as in --sheet ${JSON.stringify(sheet.name)}`, names)}.`;
+  }
+  if (table instanceof Finding) return table;
+  const isChosen = options.sheet !== undefined;
+  const others = isChosen ? [] : sheets.filter((other) => other !== sheet);
+  const whole = { ...table, sheet: { ...sheet, others, isHidden: sheet.isHidden && !isChosen } };
+  return answers.get("hidden") === "skip" ? withoutHiddenRows(whole) : whole;
+}
+
+/** Returns the sheet's text with the cells of its hidden columns emptied, so that all others keep their numbers. */
+async function withoutHiddenColumns({ bytes, hiddenColumns }: SheetText): Promise<Uint8Array> {
+  const lines: string[] = [];
+  for (const { cells } of readRecords(decodeText(bytes, utf8Encoding), ",")) {
+    const shown = cells.map((cell, i) => (hiddenColumns.has(i) ? "" : quoteCsvCell(cell)));
+    if (lines.push(shown.join()) % importLimits.rowsPerComparison === 0) await setImmediate();
+  }
+  return Buffer.from(lines.join("\n"));
 }

@@ -5,8 +5,12 @@
  * which the file does not name. The only code page that is ever guessed is Windows-1252, and only if the decoded text
  * looks plausible, because a wrong guess would silently corrupt every name with an accent.
  */
+
 import { isUtf8 } from "node:buffer";
-import { type FileProblem, saveAsCsvAdvice } from "../findings/file-problem.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import { nameEncoding } from "../findings/remedies.ts";
+
+export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";
 
 export interface TextEncoding {
   /** A label that `TextDecoder` accepts, such as `utf-8`. */
@@ -56,30 +60,28 @@ function detectUtf16(bytes: Uint8Array): "utf-16le" | "utf-16be" | undefined {
 export async function detectEncoding(
   bytes: Uint8Array,
   label: string | undefined,
-  pause: () => Promise<void>,
-): Promise<TextEncoding | FileProblem> {
+): Promise<TextEncoding | Finding> {
   const start = String.fromCharCode(...bytes.subarray(0, 4));
   const format = binaryFileSignatures.find(([prefix]) => start.startsWith(prefix));
-  if (format !== undefined) return { problem: `The file is ${format[1]}. ${saveAsCsvAdvice}` };
+  if (format !== undefined) return finding("unreadable-file")`The file is ${format[1]}. ${saveAsCsvAdvice}`;
   const marked = byteOrderMarks.find(([, mark]) => mark.every((byte, i) => bytes[i] === byte));
   if (marked?.[0] === "utf-32")
-    return { problem: `The file is in UTF-32, which is not supported. ${saveAsCsvAdvice}` };
+    return finding("unreadable-file")`The file is in UTF-32, which is not supported. ${saveAsCsvAdvice}`;
   if (marked !== undefined) return { label: marked[0], skipped: marked[1].length, isAssumed: false };
   if (label !== undefined) return resolveEncodingLabel(label);
   const utf16 = detectUtf16(bytes);
   if (utf16 !== undefined) return { label: utf16, skipped: 0, isAssumed: false };
   if (isUtf8(bytes)) return { label: "utf-8", skipped: 0, isAssumed: false };
-  const problem = await windows1252Problem(bytes, pause);
-  return problem === undefined ? { label: "windows-1252", skipped: 0, isAssumed: true } : { problem };
+  return (await windows1252Problem(bytes)) ?? { label: "windows-1252", skipped: 0, isAssumed: true };
 }
 
-function resolveEncodingLabel(label: string): TextEncoding | FileProblem {
+function resolveEncodingLabel(label: string): TextEncoding | Finding {
   try {
     return { label: new TextDecoder(label).encoding, skipped: 0, isAssumed: false };
   } catch {
-    return {
-      problem: `There is no encoding ${JSON.stringify(label.slice(0, 40))}. Examples are utf-8, windows-1250, windows-1251, macintosh and shift_jis.`,
-    };
+    return finding(
+      "unknown-encoding",
+    )`There is no encoding ${{ value: label.slice(0, 40) }}. Examples are utf-8, windows-1250, windows-1251, macintosh and shift_jis.${nameEncoding}`;
   }
 }
 
@@ -123,13 +125,10 @@ const lineFeed = 0x0a;
 const nonAsciiPattern = /[^\0-\x7f]/;
 
 /**
- * Returns an error message if the file shows signs of not being Windows-1252. It reads chunks of whole lines, and
+ * Returns a finding if the file shows signs of not being Windows-1252. It reads chunks of whole lines, and
  * pauses between them.
  */
-async function windows1252Problem(
-  bytes: Uint8Array,
-  pause: () => Promise<void>,
-): Promise<string | undefined> {
+async function windows1252Problem(bytes: Uint8Array): Promise<Finding | undefined> {
   let line = 1;
   for (let start = 0; start < bytes.length; ) {
     const found = bytes.indexOf(lineFeed, start + chunkBytes);
@@ -138,11 +137,13 @@ async function windows1252Problem(
     const lines = text.split("\n");
     if (nonAsciiPattern.test(text) && mojibakePatterns.some((pattern) => pattern.test(text))) {
       const wrong = lines.findIndex((one) => mojibakePatterns.some((pattern) => pattern.test(one)));
-      return `Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${JSON.stringify(excerptAroundNonAscii(lines[wrong] ?? ""))}. Save the file as CSV UTF-8, or name its encoding.`;
+      return finding(
+        "unknown-encoding",
+      )`Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${{ value: excerptAroundNonAscii(lines[wrong] ?? "") }}. Save the file as CSV UTF-8, or name its encoding.${nameEncoding}`;
     }
     line += lines.length - 1;
     start = end;
-    await pause();
+    await setImmediate();
   }
   return undefined;
 }

@@ -17,8 +17,30 @@ import {
 } from "../../http/schemas/replies.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
 import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
-import { fileProblemSchema, fileRefusedError, ItemImporter, importOptions } from "./import-items.ts";
-import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
+import { fileProblemSchema, fileRefusedError, fileWarningSchema } from "./finding-replies.ts";
+import { ItemImporter } from "./import-items.ts";
+import { importOptions } from "./import-parameters.ts";
+import { sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
+
+const previewedValue = (description: string) =>
+  rawJsonSchema({ description, type: ["string", "number", "boolean", "null"] });
+
+const changedValueSchema = namedSchema(
+  "ChangedValue",
+  reply(
+    {
+      line: describe("The line of the file that changes the value.", integer),
+      name: describe("The item's name before the import.", string),
+      field: describe(
+        "`priceMinor`, `onHand` for the units on the shelf, or another field of the item.",
+        string,
+      ),
+      before: previewedValue("The value before the import, or null if it is not set."),
+      after: previewedValue("The value after the import, or null if it is removed."),
+    },
+    { location: describe("For `onHand`, the location of the units.", string) },
+  ),
+);
 
 const importSummarySchema = namedSchema(
   "Imported",
@@ -49,6 +71,14 @@ const importSummarySchema = namedSchema(
           kind: stringEnum("added", "changed"),
           values: rawJsonSchema({ type: "object", additionalProperties: true }),
         }),
+      ),
+      preview: describe(
+        `The values of existing items that change, the largest relative change first. The list has at most ${importLimits.previewed} values.`,
+        array(changedValueSchema),
+      ),
+      previewCount: describe(
+        "The number of all values that change, also beyond those in `preview`.",
+        integer,
       ),
       warningCount: integer,
       warnings: describe(

@@ -4,7 +4,6 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
 import { TitleCorrectionDetector } from "../../imports/match/corrected-titles.ts";
-import type { FindItems } from "../../imports/match/source-lookup.ts";
 import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
   allItems,

@@ -1,6 +1,6 @@
 /** The schemas that all imports share: the uploaded table, and the fields of the reply that say how it was read. */
 import { annotate, describe, type Reader } from "../../http/schemas/reader.ts";
-import { array, integer, namedSchema, rawJsonSchema, reply, string } from "../../http/schemas/replies.ts";
+import { array, rawJsonSchema, string } from "../../http/schemas/replies.ts";
 
 /** Generated clients send a stream only for the format `binary`. They would encode a plain string as JSON. */
 export const tableBody = (example: string): Record<string, Reader> => ({
@@ -10,8 +10,6 @@ export const tableBody = (example: string): Record<string, Reader> => ({
     format: "binary",
   }),
 });
-
-export const fileWarningSchema = namedSchema("FileWarning", reply({ warning: string }, { line: integer }));
 
 export const sheetSchema = describe(
   "If the file is a workbook: the name of the sheet that Bazaar read.",

@@ -3,6 +3,7 @@
 import type { CommandOf } from "../../../app/schema.ts";
 import type { ItemDefinition } from "../../../market/definition/definition.ts";
 import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
+import { salePeriodProblem } from "../../../market/items/item-terms.ts";
 import { termNames } from "../../../market/items/term-declarations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { noteField } from "../../http/route.ts";
@@ -31,16 +32,6 @@ import { removableField, termRequestFields } from "./term-schemas.ts";
 const { stockMax } = requestLimits;
 const stockQuantity = integerIn(0, stockMax);
 const termFields = termRequestFields(termNames);
-
-/** Returns an error message, without a full stop, if `availableFrom` is after `availableUntil`. */
-export function salePeriodProblem({
-  availableFrom: from,
-  availableUntil: until,
-}: TermsChange): string | undefined {
-  if (typeof from !== "number" || typeof until !== "number" || from <= until) return undefined;
-  const [start, end] = [from, until].map((ms) => new Date(ms).toISOString());
-  return `availableFrom (${start}) is after availableUntil (${end}), so the item could never be bought; swap or correct them`;
-}
 
 /** Splits a request body into the item's terms of sale (limits, dates and so on) and its other fields. */
 export function splitTerms<Body extends ValuesOf<typeof termFields>>(

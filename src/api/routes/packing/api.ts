@@ -6,6 +6,7 @@
 import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
+import { parcelAtLocation } from "../../../market/changes/parcel-at-location.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
@@ -36,13 +37,13 @@ import {
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 import { parcelRowsMax } from "../../imports/interpret/parcels/parcel-file.ts";
 import { notImportedProblem } from "../../imports/submit/import-submission.ts";
-import { fileRefusedError } from "../imports/import-items.ts";
+import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
+import { questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
-import { fileWarningSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
+import { sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
 import { readUnpaidMark } from "../orders/reading/read-unpaid.ts";
 import { fulfillmentRoutes } from "../orders/shipping/fulfillments-api.ts";
-import { parcelAtLocation } from "../orders/shipping/parcel-at-location.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../orders/shipping/unshipped-orders.ts";
 import { importParcels } from "./import-parcels.ts";
 
@@ -108,7 +109,7 @@ const importReply = namedSchema(
       ),
       problems: describe(
         "The parcels that could not be recorded, each with its line in the file.",
-        array(reply({ line: integer, order: integer, problem: string })),
+        array(reply({ line: integer, order: integer, problem: string, ...findingFields })),
       ),
       warnings: describe(
         "Warnings about contents of the imported file that Bazaar skipped or may have misread.",
@@ -237,6 +238,7 @@ export const api = featureApi({
           "If true, Bazaar checks the table against the orders, and records nothing. This does not check that each location has the units.",
           queryBoolean,
         ),
+        ...questionParameters,
       },
       unreadBody: tableBody("order,tracking\n0,DHL 0034\n"),
       reply: data(importReply),

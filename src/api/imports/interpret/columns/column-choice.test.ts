@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../item-file.ts";
 import { parseUserColumnMapping } from "./user-column-mapping.ts";
 
@@ -13,9 +14,9 @@ async function chosenHeadings(
 ): Promise<Readonly<Record<string, string>>> {
   const namedColumns = parseUserColumnMapping(named);
   if (typeof namedColumns === "string") return { problem: namedColumns };
-  const options = { currency: "USD", decimals: 2, namedColumns };
-  const opened = await openItemFile(Buffer.from(file), options, async () => {});
-  return "problem" in opened ? { problem: opened.problem } : Object.fromEntries(opened.columns);
+  const options = { currency: "USD", decimals: 2, job: testJob(), namedColumns };
+  const opened = await openItemFile(Buffer.from(file), options);
+  return opened instanceof Finding ? { problem: opened.words.message } : Object.fromEntries(opened.columns);
 }
 
 const importProblem = async (file: string, ...named: readonly string[]): Promise<string> =>

@@ -2,15 +2,14 @@
  * Decides which column of an imported table supplies each item field. If two headings could supply the same field, an
  * error asks the user to choose.
  */
+
+import { Finding, finding } from "../../findings/finding.ts";
+import { quoteCellText } from "../../findings/quote-cell-text.ts";
+import { byInterface, unworded } from "../../findings/remedies.ts";
 import { type HeadingMeaning, matchKinds, normalizeHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns, stocktakeHeadings } from "./item-columns.ts";
 import { rivalColumnsSentence, settleRivalColumns } from "./rival-columns.ts";
-import {
-  columnFlag,
-  columnOptionName,
-  findHeadingIndexes,
-  type UserColumnMapping,
-} from "./user-column-mapping.ts";
+import { findHeadingIndexes, type UserColumnMapping, useColumn, useColumnAt } from "./user-column-mapping.ts";
 
 export interface TableSample {
   readonly headings: readonly string[];
@@ -35,43 +34,43 @@ export interface ColumnChoice {
   /** Pairs of columns with one meaning that agree in the first rows, and the error for a later row in which they differ. */
   readonly copies: readonly {
     readonly places: readonly [chosen: number, copy: number];
-    readonly problem: string;
+    readonly problem: Finding;
   }[];
   /** Warnings about ignored headings that the user may have meant to import. */
-  readonly doubts: readonly string[];
+  readonly doubts: readonly Finding[];
   /** The one of `doubts` that names a second heading for the quantity. */
-  readonly quantityDoubt: string | undefined;
+  readonly quantityDoubt: Finding | undefined;
 }
 
 /**
- * Chooses a table column for each item field, or returns an error message. `named` holds the user's choices. For a shop
+ * Chooses a table column for each item field, or returns a finding. `named` holds the user's choices. For a shop
  * platform's export, `known` maps each remaining field to the indexes of its candidate columns.
  */
 export function chooseColumns(
   start: TableSample,
   named: UserColumnMapping,
   known: ReadonlyMap<ItemColumn, readonly number[]> = new Map(),
-): ColumnChoice | string {
+): ColumnChoice | Finding {
   const table = reinterpretProductColumn(start, named);
   const { headings, meanings } = table;
   const columns = new Map<ItemColumn, number>();
   for (const [column, heading] of named) {
     if (heading === "") continue;
     const place = namedColumnIndex(column, heading, headings);
-    if (typeof place === "string") return place;
+    if (place instanceof Finding) return place;
     columns.set(column, place);
   }
   const taken = new Set(columns.values());
   for (const [column, [place, other]] of known) {
     if (place === undefined || taken.has(place)) continue;
-    if (other !== undefined) return ambiguousColumnMessage(column, [place, other], headings);
+    if (other !== undefined) return rivalColumnsProblem(column, [place, other], headings);
     columns.set(column, place);
     taken.add(place);
   }
   const idPlace = findProductIdColumn(table);
   const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
-  const doubts: string[] = [];
-  let quantityDoubt: string | undefined;
+  const doubts: Finding[] = [];
+  let quantityDoubt: Finding | undefined;
   const copies: ColumnChoice["copies"][number][] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
     if (named.has(column) || known.has(column)) continue;
@@ -92,11 +91,13 @@ export function chooseColumns(
     const settled = settleRivalColumns(rivals, table.rows);
     const [chosen, other] = isDiscount ? rivals : [settled.chosen, settled.rival];
     if (chosen === undefined) continue;
-    if (other !== undefined) return ambiguousColumnMessage(column, [chosen, other], headings);
+    if (other !== undefined) return rivalColumnsProblem(column, [chosen, other], headings);
     if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
       const heading = headings[chosen] ?? "";
       doubts.push(
-        `${JSON.stringify(heading)} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${columnFlag(column, heading)}.`,
+        finding(
+          "unread-column",
+        )`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
       );
       continue;
     }
@@ -104,18 +105,22 @@ export function chooseColumns(
     for (const copy of settled.copies)
       copies.push({
         places: [chosen, copy],
-        problem: ambiguousColumnMessage(column, [chosen, copy], headings),
+        problem: rivalColumnsProblem(column, [chosen, copy], headings),
       });
     if (rivals.length > 1 && filled.length < 2)
       doubts.push(
-        `${JSON.stringify(headings[chosen])} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${listHeadings(rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? ""))}.`,
+        finding(
+          "unread-column",
+        )`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
       );
     const rival = places.find(
       (i) => !rivals.includes(i) && !salePricePattern.test(normalizeHeading(headings[i] ?? "")),
     );
     if (rival !== undefined && (column === "price" || column === "quantity"))
       doubts.push(
-        `${JSON.stringify(headings[chosen])} was read. ${ambiguousColumnMessage(column, [chosen, rival], headings)}`,
+        finding(
+          "unread-column",
+        )`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
       );
     if (rival !== undefined && column === "quantity") quantityDoubt = doubts.at(-1);
   }
@@ -123,7 +128,9 @@ export function chooseColumns(
   const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
   if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
     doubts.push(
-      `${JSON.stringify(headings[product])} was not read, because the file has no options. If the items are variants of these products, use ${columnFlag("product", headings[product])}.`,
+      finding(
+        "unread-column",
+      )`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
     );
   return {
     columns,
@@ -144,7 +151,7 @@ export function findBareOptionColumn(
   named: UserColumnMapping,
 ): number | undefined {
   const place = namedColumnIndex("options", named.get("options") ?? "", headings);
-  if (typeof place === "string" || named.get("product")) return undefined;
+  if (place instanceof Finding || named.get("product")) return undefined;
   const cells = nonEmptyCells(place, rows);
   return cells.length > 0 && !cells.some((cell) => cell.includes("=")) ? place : undefined;
 }
@@ -187,36 +194,29 @@ function isFreeTextColumn(place: number, table: TableSample): boolean {
 const nonEmptyCells = (place: number, rows: TableSample["rows"]): readonly string[] =>
   rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
 
-function namedColumnIndex(column: ItemColumn, heading: string, headings: readonly string[]): number | string {
+function namedColumnIndex(
+  column: ItemColumn,
+  heading: string,
+  headings: readonly string[],
+): number | Finding {
   const [place, other] = findHeadingIndexes(heading, headings);
   if (place !== undefined)
-    return other === undefined ? place : ambiguousColumnMessage(column, [place, other], headings);
+    return other === undefined ? place : rivalColumnsProblem(column, [place, other], headings);
   if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
-  return `${columnFlag(column, heading.slice(0, 100))} names no column of the file. Choose one of ${listHeadings(headings)}.`;
+  return finding(
+    "missing-column",
+  )`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
 }
 
-/** The maximum number of headings that an error message lists. */
-const listedHeadingsMax = 100;
-
-/** Formats a table's headings for use in a message. */
-export function listHeadings(headings: readonly string[]): string {
-  const shown = headings.filter((heading) => heading !== "").map((one) => JSON.stringify(one.slice(0, 100)));
-  return [...shown.slice(0, listedHeadingsMax), ...(shown.length > listedHeadingsMax ? ["…"] : [])].join(
-    ", ",
-  );
-}
-
-function ambiguousColumnMessage(
+function rivalColumnsProblem(
   column: ItemColumn,
-  places: readonly number[],
+  places: readonly [number, number],
   headings: readonly string[],
-): string {
-  const flags = places.map((i) => {
-    const heading = headings[i] ?? "";
-    const isUnique = findHeadingIndexes(heading, headings).length === 1;
-    return isUnique ? columnFlag(column, heading) : `--column ${columnOptionName(column)}=${i + 1}`;
-  });
-  return `${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${flags.join(" or ")}, or delete the other.`;
+): Finding {
+  const [first, second] = places.map((place) => useColumnAt(column, place, headings));
+  return finding(
+    "rival-columns",
+  )`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
 }
 
 export const isStocktakeHeading = (heading = ""): boolean =>

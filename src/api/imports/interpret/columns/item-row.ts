@@ -10,11 +10,12 @@ import { restoreFormulas } from "../../cells/formula-text.ts";
 import { type DecimalMark, mayMeanCurrency, readNumber } from "../../cells/numbers.ts";
 import { type Pair, readPairs } from "../../cells/pair-list.ts";
 import { displayFormatOf, uncomputedFormula, withoutNumberMarker } from "../../cells/workbook-cells.ts";
-import type { FileProblem } from "../../findings/file-problem.ts";
+import type { Phrase } from "../../findings/finding.ts";
+import { Finding, finding, phrase } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { type ExportedItem, parseExportedCell } from "./exported-item.ts";
 import { type ColumnCells, type ItemColumn, itemColumns, numberColumns } from "./item-columns.ts";
-import { columnFlag } from "./user-column-mapping.ts";
+import { useColumn } from "./user-column-mapping.ts";
 
 /**
  * An imported item's name and product name. If an earlier row has the same name, the shop system's id is appended to
@@ -75,6 +76,8 @@ interface RowIdentity {
   readonly coded?: ItemAndProductNames;
   readonly source?: RowSource;
   readonly variant?: TableVariant;
+  /** The options, such as a size, of a row that has a sku and no name. */
+  readonly statedOptions?: readonly Pair[];
   /**
    * `isPool` marks a row that holds a stock shared by all variants of its product. `usesPool` marks one of those
    * variants.
@@ -85,7 +88,7 @@ interface RowIdentity {
 
 export interface RowCells {
   /** Set if the row cannot be read without doubt. */
-  readonly problem?: string;
+  readonly problem?: Finding;
   readonly identity?: RowIdentity;
   readonly cells: Readonly<ColumnCells>;
   /** The sold but unshipped units that the exporting shop has already deducted from the quantity. */
@@ -103,7 +106,7 @@ export interface ImportedLocationStock {
 export interface ItemFileRow extends RowIdentity {
   readonly line: number;
   /** The first value that could not be read. Such a row may be skipped, but never imported. */
-  readonly invalid?: FileProblem;
+  readonly invalid?: Finding;
   readonly name?: string;
   readonly sku?: string;
   /**
@@ -137,8 +140,15 @@ export interface ItemFileRow extends RowIdentity {
   readonly bin?: string;
   /** The location of the bin, which is known even if the row's count is blank. Absent for the default location. */
   readonly binLocation?: string;
+  /** In a delivery or a count, the row's unit, unless it is known to mean a single piece or a pack. */
+  readonly unit?: string | undefined;
   /** In a delivery or a count, the filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
+}
+
+/** The row's quantities at all locations, including `default`. */
+export function rowQuantities({ quantity, stocks = [] }: ItemFileRow): readonly ImportedLocationStock[] {
+  return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
 }
 
 export interface RowFormat {
@@ -170,8 +180,8 @@ const pairColumns = ["options", "productTerms", "uses"] as const;
 const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
 type RowTexts = Partial<Record<(typeof textColumns)[number], string>>;
 
-/** Returns the row's texts in a form that items accept, or an error message. */
-function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | string {
+/** Returns the row's texts in a form that items accept, or a finding. */
+function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | Finding {
   const texts: RowTexts = {};
   for (const column of textColumns) {
     const isDescriptive = column === "title" || column === "topic";
@@ -180,18 +190,24 @@ function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | string {
       isDescriptive ? textCharactersMax : undefined,
     );
     if (cell === "") continue;
-    const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
+    const about = (): Phrase => phrase`The ${itemColumns[column][0]} ${{ cell }}`;
     const wrong = formulaProblem(itemColumns[column][0], cell);
     if (wrong !== undefined) return wrong;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
-      return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
+      return finding(
+        "invalid-value",
+      )`${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
     if (toSingleLine(cell) !== cell)
-      note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
+      note(
+        finding("adjusted-value")`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`,
+      );
     const text = cellText(cell).normalize("NFC");
     const kept = isDescriptive ? shortenWithWarning(text, column, note) : text;
     if (corruptedTextPattern.test(kept))
-      return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
+      return finding(
+        "damaged-value",
+      )`${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
     texts[column] = kept;
   }
   return texts;
@@ -202,7 +218,7 @@ export function shortenWithWarning(text: string, what: string, note: AddRowWarni
   const clean = cleanName(text);
   const short = shortenText(clean);
   if (short === clean) return text;
-  note(`The ${what} is too long, and is shortened.`);
+  note(finding("adjusted-value")`The ${what} is too long, and is shortened.`);
   return short;
 }
 
@@ -215,7 +231,7 @@ export const optionsLabel = (options: readonly Pair[]): string =>
   options.map(({ value }) => value).join(" / ");
 
 /**
- * Parses a row, or returns an error message. Returns `undefined` if the row has no item data. An example is a row that
+ * Parses a row, or returns a finding. Returns `undefined` if the row has no item data. An example is a row that
  * only gives each column's unit of measure.
  */
 export function readItemRow(
@@ -223,12 +239,12 @@ export function readItemRow(
   row: RowCells,
   format: RowFormat,
   note: AddRowWarning,
-): ItemFileRow | string | undefined {
+): ItemFileRow | Finding | undefined {
   const { cells } = row;
   const all = [...Object.values(cells), ...row.stores.map(({ cell }) => cell)];
   if (all.some((cell) => cell.includes(uncomputedFormula))) return formulaProblem("cell", uncomputedFormula);
   const read = readTexts(cells, note);
-  if (typeof read === "string") return read;
+  if (read instanceof Finding) return read;
   const { location = format.location, options, productTerms, uses, product, ...texts } = read;
   const pairs = options === undefined ? [] : readPairs(options);
   // A row with a product, but with neither a name nor options, is not a variant: the product column holds the item's
@@ -236,23 +252,27 @@ export function readItemRow(
   const isVariant = product !== undefined && (texts.name !== undefined || pairs.length > 0);
   if (product !== undefined) texts.name ??= variantName(product, optionsLabel(pairs));
   if (texts.name === undefined && texts.sku === undefined) return undefined;
-  let problem: string | undefined;
+  let problem: Finding | undefined;
   if (cells.currency && cells.currency.toUpperCase() !== format.currency)
-    problem = `The currency ${JSON.stringify(cells.currency.slice(0, 20))} is not ${format.currency}, the market's currency.`;
+    problem = finding(
+      "invalid-value",
+    )`The currency ${{ value: cells.currency.slice(0, 20) }} is not ${format.currency}, the market's currency.`;
   const numbers: Partial<Record<ItemColumn, number>> = {};
   for (const column of numberColumns) {
     const cell = cells[column];
     if (!cell || column === "quantity") continue;
     const value = column === "price" ? readPrice(cell, format, note) : readNumberCell(cell, format, 0);
-    if (typeof value === "string") problem ??= invalidNumberMessage(itemColumns[column][0], cell, value);
+    if (typeof value === "string") problem ??= invalidNumberProblem(itemColumns[column][0], cell, value);
     else numbers[column] = value;
   }
   const counted = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
-  if (typeof counted === "string") problem ??= counted;
-  const stocks = typeof counted === "string" ? {} : counted;
+  if (counted instanceof Finding) problem ??= counted;
+  const stocks = counted instanceof Finding ? {} : counted;
   const { price, priceMinor = price } = numbers;
   if (price !== undefined && price !== priceMinor)
-    problem ??= `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
+    problem ??= finding(
+      "rival-columns",
+    )`The row has two different prices. Leave one column out with ${useColumn("price", "")} or ${useColumn("priceMinor", "")}, or delete it.`;
   const terms: Partial<Record<TermName, string>> = {};
   for (const column of termNames) {
     const cell = column in numbers ? String(numbers[column]) : cells[column];
@@ -260,12 +280,14 @@ export function readItemRow(
   }
   const exported = parseExportedCell(cells.exported ?? "");
   if (cells.exported && exported === undefined)
-    return `This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
+    return finding(
+      "damaged-value",
+    )`This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
   return {
     line,
     ...texts,
     ...row.identity,
-    ...(problem !== undefined && { invalid: { line, problem } }),
+    ...(problem !== undefined && { invalid: problem.at(line) }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
     ...(stocks.quantity !== undefined && read.location !== undefined && { namesDefault: true }),
@@ -283,15 +305,17 @@ function readSaleTermCell(column: TermName, cell: string, note: AddRowWarning): 
   const text = cellText(cell);
   if (displayFormatOf(cell) !== "date" || termKindOf(column) !== "time") return text;
   note(
-    "A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.",
+    finding(
+      "adjusted-value",
+    )`A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.`,
   );
   if (text.includes(" ")) return `${text}Z`;
   // For a date without a time, `availableUntil` includes the whole of that day.
   return `${text} ${column === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
 }
 
-const invalidNumberMessage = (what: string, cell: string, why: string): string =>
-  `The ${what} ${JSON.stringify(withoutNumberMarker(cell).slice(0, 60))} ${why}.`;
+const invalidNumberProblem = (what: string, cell: string, why: string): Finding =>
+  finding("invalid-value")`The ${what} ${{ value: withoutNumberMarker(cell) }} ${why}.`;
 
 function readNumberCell(
   cell: string,
@@ -314,12 +338,13 @@ function readPrice(cell: string, format: RowFormat, note: AddRowWarning): number
   if (typeof price === "number" || !format.roundsPrices) return price;
   const exact = readNumberCell(cell, format, shopPriceDecimalsMax, format.currency);
   if (typeof exact === "string") return price;
-  note(`The price is rounded to ${format.decimals} decimals.`);
+  note(finding("adjusted-value")`The price is rounded to ${format.decimals} decimals.`);
   return Math.round(exact / 10 ** (shopPriceDecimalsMax - format.decimals));
 }
 
-export const untrackedStockWarning =
-  "The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.";
+export const untrackedStockWarning = finding(
+  "adjusted-value",
+)`The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.`;
 
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
 export const notStockedPattern = /^not stocked$/i;
@@ -329,7 +354,7 @@ function readStocks(
   cells: RowCells["stores"],
   format: RowFormat,
   note: AddRowWarning,
-): Pick<ItemFileRow, "quantity" | "stocks" | "notStockedAt"> | string {
+): Pick<ItemFileRow, "quantity" | "stocks" | "notStockedAt"> | Finding {
   const stocks = new Map<string, ImportedLocationStock>();
   const notStockedAt = cells.filter(({ cell }) => notStockedPattern.test(cell)).map((at) => at.location);
   for (const { location, cell } of cells) {
@@ -342,17 +367,18 @@ function readStocks(
       ? 0
       : readNumberCell(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
     if (quantity === "is negative" && format.hasNegativeStocks) {
-      note("A negative quantity is read as 0.");
+      note(finding("adjusted-value")`A negative quantity is read as 0.`);
       quantity = 0;
     }
     if (typeof quantity === "string")
-      return invalidNumberMessage(
+      return invalidNumberProblem(
         "quantity",
         cell,
         location === defaultLocation ? quantity : `at ${JSON.stringify(location)} ${quantity}`,
       );
     const key = foldName(cleanName(location));
-    if (stocks.has(key)) return `The row has two quantities for ${JSON.stringify(location)}. Delete one.`;
+    if (stocks.has(key))
+      return finding("invalid-value")`The row has two quantities for ${{ location }}. Delete one.`;
     stocks.set(key, { location: cleanName(location), quantity });
   }
   const quantity = stocks.get(defaultLocation)?.quantity;

@@ -5,10 +5,11 @@
  */
 
 import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { headingKey } from "./heading-meaning.ts";
 import type { ColumnCells } from "./item-columns.ts";
-import { columnFlag, type UserColumnMapping } from "./user-column-mapping.ts";
+import { type UserColumnMapping, useColumn } from "./user-column-mapping.ts";
 
 interface RestrictionRule {
   /** Matches the heading in lower case, without spaces. */
@@ -119,11 +120,15 @@ export function applyRestrictions(
     if (read?.cell.test(cell)) {
       cells[read.column] = read.value;
       note(
-        `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, use ${columnFlag(read.column, "")}.`,
+        finding(
+          "restriction",
+        )`The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${{ heading }}. To prevent that, use ${useColumn(read.column, "")}.`,
       );
     } else
       note(
-        `${JSON.stringify(heading)} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
+        finding(
+          "restriction",
+        )`${{ heading }} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
       );
   }
   return cells;

@@ -88,6 +88,11 @@ export const saysPacks = containing(`\\d*(?:${packWords})\\d*`);
 export const isUnitHeading = consistingOf(
   "(?:order|purchase)?(?:units?|uo?m)|unitofmeasure|(?:mengen)?einheit|me|unité|unidad|unità|eenheid",
 );
+/** Whether a cell under such a heading is harmless: empty, or a word for one piece. Any other unit is a question. */
+export const isSingleUnit = (cell: string): boolean =>
+  /^(?:1 ?)?(?:|ea|each|pcs?|pces?|pieces?|units?|items?|singles?|nos?|st|stk|stck|stück|stuks?|pièces?|pz|u|un|uds?|unidad(?:es)?|unités?|c62|h87|-)\.?$/i.test(
+    cell,
+  );
 
 /** Whether a cell says that units did not arrive, or cannot be sold. */
 export const saysUndelivered = containing(

@@ -2,6 +2,9 @@
  * The user's own mapping of headings to item fields, as in `--column price="Regular price"`, for files whose headings
  * are not recognised.
  */
+
+import type { Phrase } from "../../findings/finding.ts";
+import { remedy } from "../../findings/remedies.ts";
 import { findColumnByName, normalizeHeading } from "./heading-meaning.ts";
 import { type ItemColumn, itemColumns } from "./item-columns.ts";
 
@@ -14,12 +17,25 @@ export type UserColumnMapping = ReadonlyMap<ItemColumn, string>;
 /** Returns the column's name as it is typed on the command line, such as `max-per-order`. */
 export const columnOptionName = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
 
-/**
- * Formats the `--column` option that maps a heading to this column, for use in messages. Without `heading`, it shows a
- * placeholder.
- */
-export function columnFlag(column: ItemColumn, heading = "HEADING"): string {
-  return `--column ${columnOptionName(column)}=${JSON.stringify(heading)}`;
+/** The remedy that reads a column as this field, or none if `heading` is empty. Without one, the user chooses it. */
+export function useColumn(column: ItemColumn, heading?: string | number): Phrase {
+  const [name, field] = [columnOptionName(column), itemColumns[column][0]];
+  const shown = typeof heading === "number" ? `column ${heading}` : heading;
+  const label =
+    heading === undefined
+      ? `Choose the ${field} column`
+      : heading === ""
+        ? `Read no ${field}`
+        : `Read ${shown} as the ${field}`;
+  const offered = { parameter: "column", value: `${name}=${heading ?? ""}`, label };
+  const flag = `--column ${name}=${JSON.stringify(heading ?? "HEADING")}`;
+  return remedy(flag, heading === undefined ? { ...offered, input: "heading" } : offered);
+}
+
+/** Like `useColumn`, for the column at this index. It is named by its number if its heading is not unique. */
+export function useColumnAt(column: ItemColumn, place: number, headings: readonly string[]): Phrase {
+  const heading = headings[place] ?? "";
+  return useColumn(column, findHeadingIndexes(heading, headings).length === 1 ? heading : place + 1);
 }
 
 /**

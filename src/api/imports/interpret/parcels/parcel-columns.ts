@@ -1,7 +1,9 @@
 /** Decides what the columns of a table of parcels mean, and whether a row's status lets its parcel ship. */
+
 import { cellText } from "../../cells/cell-text.ts";
 import { readInteger } from "../../cells/numbers.ts";
 import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import { type Finding, finding } from "../../findings/finding.ts";
 import { headingKey } from "../columns/heading-meaning.ts";
 import { rivalColumnsSentence, settleRivalColumns } from "../columns/rival-columns.ts";
 
@@ -31,14 +33,14 @@ export const readOrderNumber = (cell: string): number | undefined =>
   readInteger(cellText(cell).replace(/^#\s*/, ""));
 
 /**
- * Returns the index of each column, or an error message. A less preferred column is no rival if none of its cells can
+ * Returns the index of each column, or a finding. A less preferred column is no rival if none of its cells can
  * have that meaning: label programs add their own `Order ID`, and a link under `Tracking`.
  */
 export async function chooseParcelColumns(
   headings: readonly string[],
   rows: readonly (readonly string[])[],
   lastOrder: () => Promise<number>,
-): Promise<ReadonlyMap<ParcelColumn, number> | string> {
+): Promise<ReadonlyMap<ParcelColumn, number> | Finding> {
   const columns = new Map<ParcelColumn, number>();
   for (const column of Object.keys(headingPatterns) as ParcelColumn[]) {
     const all = candidateColumns(column, headings);
@@ -55,7 +57,9 @@ export async function chooseParcelColumns(
     const { chosen, rival } = settleRivalColumns(places, rows, read);
     if (chosen === undefined) continue;
     if (rival !== undefined)
-      return `${rivalColumnsSentence(column, [chosen, rival], headings)} Their cells differ, so rename or delete one.`;
+      return finding(
+        "rival-columns",
+      )`${rivalColumnsSentence(column, [chosen, rival], headings)} Their cells differ, so rename or delete one.`;
     columns.set(column, chosen);
   }
   return columns;

@@ -1,22 +1,24 @@
 /** Reads a table of order numbers and tracking texts, as a label program or a spreadsheet saves it. */
+
 import { setImmediate } from "node:timers/promises";
 import { type OrderNumber, orderNumber } from "../../../../lib/units.ts";
-import { describeValue } from "../../../http/request/problem.ts";
-import { text } from "../../../http/schemas/fields.ts";
+import { requestLimits } from "../../../../market/values/request-limits.ts";
+import { integerIn, quantity, text } from "../../../http/schemas/fields.ts";
 import { object, optional, readValue } from "../../../http/schemas/reader.ts";
-import { lineUnitsFields } from "../../../routes/orders/fields/return-fields.ts";
 import { cellText, formulaProblem } from "../../cells/cell-text.ts";
 import { readInteger } from "../../cells/numbers.ts";
 import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
 import { displayFormatOf } from "../../cells/workbook-cells.ts";
 import { noPattern } from "../../cells/yes-no.ts";
-import type { FileProblem } from "../../findings/file-problem.ts";
-import { type FileWarning, WarningCollector } from "../../findings/warning-collector.ts";
+import { Finding, finding, phrase } from "../../findings/finding.ts";
+import type { Job } from "../../findings/job.ts";
+import { unanswered } from "../../findings/job.ts";
+import { WarningCollector } from "../../findings/warning-collector.ts";
 import { dataRecords, recordProblem, yieldPoint } from "../../read/data-records.ts";
 import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
 import { findHeadingRow, type HeadingRow } from "../../read/heading-row.ts";
+import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../../read/hidden-parts.ts";
 import type { TableRecord } from "../../read/table-records.ts";
-import { listHeadings } from "../columns/column-choice.ts";
 import { headingKey } from "../columns/heading-meaning.ts";
 import { YesNoColumnDetector } from "../columns/yes-no-columns.ts";
 import {
@@ -51,10 +53,11 @@ export interface ParcelFile {
   readonly rows: readonly ParcelRow[];
   /** All rows with a tracking text by their order, including those of voided labels. */
   readonly labels: ReadonlyMap<OrderNumber, readonly ParcelRow[]>;
-  readonly problems: readonly FileProblem[];
+  readonly problems: readonly Finding[];
+  readonly questions: readonly Finding[];
   readonly skipped: number;
   /** The warnings about the whole file, and about rows. */
-  readonly fileWarnings: readonly FileWarning[];
+  readonly fileWarnings: readonly Finding[];
   readonly rowWarnings: WarningCollector;
   /** How the table was read, as the reply shows it. */
   readonly reading: object;
@@ -73,16 +76,17 @@ const parcelTables: TableKind<HeadingRow> = {
   findHeader: (start, isSheet) =>
     findHeadingRow(start, isSheet, (headings) =>
       Math.sign(candidateColumns("order", headings).length * candidateColumns("tracking", headings).length),
-    ) ?? {
-      problem:
-        'No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.',
-    },
+    ) ??
+    finding(
+      "missing-column",
+    )`No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.`,
   // No sheet with both columns is a better match than another.
   score: () => 2,
+  needsOneSheet: false,
 };
 
 const rowTextsSchema = object("a row", { tracking: text, location: optional(text) });
-const rowUnitsSchema = object("a row", lineUnitsFields);
+const rowUnitsSchema = object("a row", { line: integerIn(0, requestLimits.linesPerOrder - 1), quantity });
 
 /** Matches what people, programs and look-up formulas write if there is no label. */
 const noLabelPattern = new RegExp(
@@ -93,8 +97,8 @@ const noLabelPattern = new RegExp(
 /** Matches an error value in any language, and one that a formula has joined to other text, as in `DHL #N/A`. */
 const errorInTrackingPattern = /#N\/A|#\p{L}+[!?]/iu;
 
-/** Parses a row, or returns an error message. Returns `undefined` if the row has no tracking text. */
-function readRow(record: TableRecord, table: ParcelTable): ParcelRow | string | undefined {
+/** Parses a row, or returns a finding. Returns `undefined` if the row has no tracking text. */
+function readRow(record: TableRecord, table: ParcelTable): ParcelRow | Finding | undefined {
   const { line: fileLine, cells } = record;
   const { header, columns, statuses, rowWarnings } = table;
   const stored = (column: ParcelColumn): string => cells[columns.get(column) ?? -1] ?? "";
@@ -105,33 +109,45 @@ function readRow(record: TableRecord, table: ParcelTable): ParcelRow | string | 
   if (noLabelPattern.test(tracking))
     return void rowWarnings.add(
       fileLine,
-      `The row is skipped, because ${describeValue(tracking)} is no tracking text. To ship a parcel without a number, write "untracked".`,
+      finding(
+        "skipped-row",
+      )`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`,
     );
   const [wrong] = [...columns.values(), ...statuses.map(({ place }) => place)].flatMap(
     (place) => formulaProblem(header.headings[place] ?? "", cells[place] ?? "") ?? [],
   );
   if (wrong !== undefined) return wrong;
   if (errorInTrackingPattern.test(tracking))
-    return `The tracking text ${describeValue(tracking)} has a spreadsheet's error value. Fix the formula in that cell.`;
+    return finding(
+      "damaged-value",
+    )`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
   const order = readOrderNumber(stored("order"));
   if (order === undefined)
-    return `${describeValue(cell("order"))} is not an order number. Write it as 17 or #17.`;
+    return finding(
+      "invalid-value",
+    )`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
   if (isCorruptedCode(tracking) || displayFormatOf(stored("tracking")) === "date")
-    return `A spreadsheet has turned the tracking text into the number or date ${describeValue(tracking)}. Format the column as text, and paste it again.`;
+    return finding(
+      "damaged-value",
+    )`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
   const texts = readValue(rowTextsSchema, {
     tracking,
     ...(cell("location") && { location: cell("location") }),
   });
-  if ("status" in texts) return texts.message;
+  if ("status" in texts) return finding("invalid-value")`${texts.message}`;
   const row = { fileLine, order: orderNumber(order), ...texts.value, isVoid: checkStatus(record, table) };
   if (row.isVoid || cell("line") + cell("quantity") === "") return row;
   const [line, quantity] = [readInteger(cell("line")), readInteger(cell("quantity"))];
   if (cell("line") === "" && quantity !== undefined) return { ...row, total: quantity };
   if (line === undefined || quantity === undefined)
-    return "To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.";
+    return finding(
+      "invalid-value",
+    )`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;
   const units = readValue(rowUnitsSchema, { line, quantity });
   const items = table.itemPlaces.flatMap((place) => cellText(cells[place] ?? "").trim() || []);
-  return "status" in units ? units.message : { ...row, units: units.value, parts: cell("parts"), items };
+  return "status" in units
+    ? finding("invalid-value")`${units.message}`
+    : { ...row, units: units.value, parts: cell("parts"), items };
 }
 
 /** Warns about every status but those of a shipped parcel. Returns whether one says that the parcel does not leave. */
@@ -140,12 +156,14 @@ function checkStatus({ line, cells }: TableRecord, { header, statuses, rowWarnin
   const stop = given.find(({ stops, cell }) => stops.test(cell));
   const odd = stop ?? given.find(({ ships, cell }) => cell !== "" && !ships.test(cell));
   if (odd === undefined) return false;
-  const cause = `${JSON.stringify(header.headings[odd.place])} is ${describeValue(odd.cell)}`;
+  const cause = phrase`${{ heading: header.headings[odd.place] }} is ${{ cell: odd.cell }}`;
   rowWarnings.add(
     line,
     stop
-      ? `The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
-      : `${cause}, which is not understood. Check that the parcel really leaves.`,
+      ? finding(
+          "skipped-row",
+        )`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
+      : finding("unknown-status")`${cause}, which is not understood. Check that the parcel really leaves.`,
   );
   return stop !== undefined;
 }
@@ -153,10 +171,11 @@ function checkStatus({ line, cells }: TableRecord, { header, statuses, rowWarnin
 /** Parses a CSV or Excel file. `lastOrder` looks up the number of the market's newest order. */
 export async function readParcelFile(
   file: Uint8Array,
+  job: Job,
   lastOrder: () => Promise<number>,
-): Promise<ParcelFile | FileProblem> {
-  const found = await findTable(file, parcelTables, {}, () => setImmediate());
-  if ("problem" in found) return found;
+): Promise<ParcelFile | Finding> {
+  const found = await findTable(file, parcelTables, { job });
+  if (found instanceof Finding) return found;
   const { bytes, encoding, header, sheet } = found;
   const { headings } = header;
   const statuses = findStatusColumns(headings);
@@ -166,25 +185,25 @@ export async function readParcelFile(
     if (record === yieldPoint) await setImmediate();
     else if (records.push(record) <= parcelRowsMax) yesNoColumns.survey(record.cells);
     else
-      return {
-        problem: `The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
-      };
+      return finding(
+        "too-large",
+      )`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
   const columns = await chooseParcelColumns(
     headings,
     records.map(({ cells }) => cells),
     lastOrder,
   );
-  if (typeof columns === "string") return { line: header.line, problem: columns };
+  if (columns instanceof Finding) return columns.at(header.line);
   const itemPlaces = headings.flatMap((heading, place) =>
     /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? place : [],
   );
   const rowWarnings = new WarningCollector();
-  const problems: FileProblem[] = [];
+  const problems: Finding[] = [];
   const read: ParcelRow[] = [];
   for (const [i, record] of records.entries()) {
     if (i % 256 === 255) await setImmediate();
     const row = readRow(record, { header, columns, statuses, itemPlaces, rowWarnings });
-    if (typeof row === "string") problems.push({ line: record.line, problem: row });
+    if (row instanceof Finding) problems.push(row.at(record.line));
     else if (row !== undefined) read.push(row);
   }
   // A program may list a label twice: when it was bought, and when it was voided.
@@ -198,23 +217,35 @@ export async function readParcelFile(
     ),
   ]);
   const isIgnored = (place: number): boolean => headings[place] !== "" && ![...used.values()].includes(place);
+  // The export for labels has yes/no columns of its own.
   const unread = yesNoColumns.unread(
-    (i) => isIgnored(i) && !/^metadata|^fullyrefunded$/.test(headingKey(headings[i] ?? "")),
+    (i) => isIgnored(i) && !/^metadata|^(?:fullyrefunded|unpaid)$/.test(headingKey(headings[i] ?? "")),
   );
   const fileWarnings = unreadSheetWarnings(found);
   if (unread.length > 0)
     fileWarnings.push(
-      `These yes/no columns were not read: ${listHeadings(unread)}. If one says which parcels leave, name it "shipped".`,
+      finding(
+        "unread-column",
+      )`These yes/no columns were not read: ${{ unread }}. If one says which parcels leave, name it "shipped".`,
     );
   const item = headings[itemPlaces[0] ?? -1];
   if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
     fileWarnings.push(
-      `${JSON.stringify(item)} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
+      finding(
+        "unread-column",
+      )`${{ item }} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
     );
   return {
     ...{ rows, problems, rowWarnings, skipped: records.length - rows.length },
     labels: Map.groupBy(read, ({ order }) => order),
-    fileWarnings: fileWarnings.map((warning) => ({ warning })),
+    fileWarnings,
+    questions: unanswered(job, [
+      read.some(({ fileLine }) => sheet?.hiddenLines.has(fileLine))
+        ? hiddenRowsQuestion(job, found)
+        : undefined,
+      hiddenSheetQuestion(found),
+      hiddenColumnsQuestion(found, used.values()),
+    ]),
     reading: {
       ...{ sheet: sheet?.name, encoding: encoding.label },
       columns: Object.fromEntries(Array.from(used, ([column, place]) => [column, headings[place]])),

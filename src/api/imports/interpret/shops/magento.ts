@@ -3,6 +3,7 @@
  * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
  * another row.
  */
+import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import {
   type CellByHeading,
@@ -55,7 +56,11 @@ const zeroIfOutOfStock =
   (status: string) =>
   (cell: string, row: CellByHeading, note: AddRowWarning): string => {
     if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
-    note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
+    note(
+      finding(
+        "adjusted-value",
+      )`The quantity is read as 0, because ${{ status }} says that it is out of stock.`,
+    );
     return "0";
   };
 

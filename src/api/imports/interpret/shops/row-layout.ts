@@ -11,6 +11,7 @@ import { type Pair, readPairs } from "../../cells/pair-list.ts";
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
 import { displayFormatOf, numberCell, withoutNumberMarker } from "../../cells/workbook-cells.ts";
 import { noPattern } from "../../cells/yes-no.ts";
+import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
@@ -197,7 +198,11 @@ export class LayoutReader implements ShopReader {
     if (isUntracked) note(untrackedStockWarning);
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
-      note("The variant's product is not in the file, so it is read as an item by itself.");
+      note(
+        finding(
+          "adjusted-value",
+        )`The variant's product is not in the file, so it is read as an item by itself.`,
+      );
     const options = readRowOptions(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
     // If this is the product's only row, treat it as an ordinary item with its own name. In a generic table, having a
@@ -223,7 +228,9 @@ export class LayoutReader implements ShopReader {
     if (beside !== undefined) return { id: `${key}\n\n${own.sku}`, hint: "", cells, beside };
     if (counts.length === 0) {
       if (matchesCondition(row, layout.hasChoices))
-        note("The file has no rows for the product's variants, so it becomes one item.");
+        note(
+          finding("adjusted-value")`The file has no rows for the product's variants, so it becomes one item.`,
+        );
       // Use the product's handle (the shop platform's identifier) as the id. Without a handle, combine name and sku,
       // because neither need be unique by itself.
       return row(...(layout.handle ?? []))
@@ -232,7 +239,9 @@ export class LayoutReader implements ShopReader {
     }
     if (!isPooled) return "it is a product, whose variants are the items";
     note(
-      "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
+      finding(
+        "adjusted-value",
+      )`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
     );
     return { id: product.id, cells: { price: "0", retired: "yes" }, isPool: true };
   }
@@ -302,7 +311,7 @@ export class LayoutReader implements ShopReader {
       cells[column] ||= shared[column] ?? "";
     if (surcharge !== undefined && !own.price) cells.price = addSurcharge(cells.price ?? "", row(surcharge));
     if (isPooled) cells.quantity = "";
-    if (parent !== undefined) note("The row is read as a variant of its product.");
+    if (parent !== undefined) note(finding("adjusted-value")`The row is read as a variant of its product.`);
     return {
       id: [id, ...options.map(({ value }) => value)].join("\n"),
       hint: id,

@@ -5,6 +5,7 @@
 
 import type { Pair } from "../../cells/pair-list.ts";
 import { noPattern, yesPattern } from "../../cells/yes-no.ts";
+import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
 import type { TableVariant } from "../columns/item-row.ts";
@@ -28,7 +29,7 @@ export interface ShopItem {
    */
   readonly hint?: string;
   /** Set if the row cannot be read without doubt, which refuses the file. */
-  readonly problem?: string;
+  readonly problem?: Finding;
   /** Cells that override the row's own. A variant without a name is named after its product and options. */
   readonly cells?: ColumnCells;
   readonly variant?: {
@@ -172,11 +173,13 @@ export function warnAboutIgnoredPrice(
 ): void {
   for (const heading of headings)
     if (/[1-9]/.test(row(heading)))
-      note(`${JSON.stringify(heading)} is not applied: the item gets its regular price.`);
+      note(finding("unread-column")`${{ heading }} is not applied: the item gets its regular price.`);
 }
 
 /** The result for a variant whose `Parent` cell fits several products. `example` shows how to write an id there. */
 export const ambiguousParent = (parent: string, example: string): ShopItem => ({
   id: "",
-  problem: `The parent ${JSON.stringify(parent.slice(0, 60))} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${example}.`,
+  problem: finding(
+    "ambiguous-item",
+  )`The parent ${{ parent }} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${example}.`,
 });

@@ -1,7 +1,9 @@
 /**
  * Reads Square's item library export. Each row is one variation of an item, and has several columns for each location.
  */
+
 import { cleanName } from "../../../../market/values/names.ts";
+import { finding } from "../../findings/finding.ts";
 import {
   type CellByHeading,
   readNumberedColumnPairs,
@@ -66,7 +68,8 @@ export const square: ShopFormat = {
     const quantity = row(`New Quantity ${store}`) || cell;
     if (row(`Price ${store}`) !== row("Price")) warnAboutIgnoredPrice(row, note, `Price ${store}`);
     if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
-    if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
+    if (/[1-9]/.test(quantity))
+      note(finding("adjusted-value")`A quantity is left out, because the item is not enabled at its store.`);
     return "";
   },
   open: createReader,

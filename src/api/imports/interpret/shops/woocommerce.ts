@@ -5,7 +5,9 @@
  * WooCommerce may keep the stock on the parent instead of its variations. The parent is then imported as a retired
  * item, which cannot be ordered, and the variations use its stock.
  */
+
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
+import { finding } from "../../findings/finding.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import {
   ambiguousParent,
@@ -67,7 +69,9 @@ function createReader(): ShopReader {
         if (!cells.quantity || !productKeys(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
         note(
-          "The variants share the product's stock, so that stock is imported as a retired item, which its variants use.",
+          finding(
+            "adjusted-value",
+          )`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
         );
         const shipping = productKeys(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
         return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
@@ -78,7 +82,11 @@ function createReader(): ShopReader {
       const parent = parents.get(parentKey(row));
       const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
       if (parent === undefined) {
-        note("The variant's product is not in the file, so it is read as an item by itself.");
+        note(
+          finding(
+            "adjusted-value",
+          )`The variant's product is not in the file, so it is read as an item by itself.`,
+        );
         return { id, hint: row("ID"), cells: { quantity } };
       }
       const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;

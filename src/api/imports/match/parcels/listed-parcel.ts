@@ -17,8 +17,7 @@ import {
 import { sliceSourceLocations } from "../../../../market/tables/order-line.ts";
 import type { OrderRow, OrderState } from "../../../../market/tables/rows.ts";
 import { foldName } from "../../../../market/values/names.ts";
-import type { TableReads } from "../../../http/exports/table-reads.ts";
-import { readUnshippedOrders, StockPicker } from "../../../routes/orders/shipping/unshipped-orders.ts";
+
 import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
 import { partsOfRow } from "./parts-of-row.ts";
 
@@ -27,20 +26,6 @@ export type ListedParts = PackingOrder["parts"];
 export type PickList = (order: number) => ListedParts;
 type Parcel = RecordedEvent<"order-fulfilled">;
 type Rows = readonly ParcelRow[];
-
-/** Reads the pick list of these orders. Call it before the first parcel is recorded, since that changes the shelves. */
-export async function readPickList(reads: TableReads, numbers: ReadonlySet<number>): Promise<PickList> {
-  // The parts are kept as JSON. A table can have millions, and collecting garbage among so many objects delays orders.
-  const listed = new Map<number, string>();
-  const picker = new StockPicker(reads);
-  const last = Math.min(Math.max(...numbers), await reads.lastOrderNumber());
-  const range = { after: Math.min(...numbers) - 1, before: last + 1 };
-  for await (const states of range.after < last ? readUnshippedOrders(reads, range) : []) {
-    const { orders } = await picker.pick(states.filter(({ order }) => numbers.has(order.number)));
-    for (const { number, parts } of orders) listed.set(number, JSON.stringify(parts));
-  }
-  return (order) => JSON.parse(listed.get(order) ?? "[]");
-}
 
 /** Returns the first shelves that the pick list names for these units, or none if it has too few. */
 export function listedPartsOf(

@@ -1,16 +1,17 @@
 /** Checks a tracking table's line numbers against the items that its rows name, because many programs count from 1. */
+
 import type { OrderRow } from "../../../../market/tables/rows.ts";
 import { foldName } from "../../../../market/values/names.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
-import { describeValue } from "../../../http/request/problem.ts";
+import { type Finding, finding } from "../../findings/finding.ts";
 import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
 
-/** Returns an error message if a row's name or sku is that of another line of the order than its `line`. */
+/** Returns a finding if a row's name or sku is that of another line of the order than its `line`. */
 export async function findMisnumberedRow(
   reads: TableReads,
   { lines }: OrderRow,
   rows: readonly ParcelRow[],
-): Promise<string | undefined> {
+): Promise<Finding | undefined> {
   const doubtful = rows.flatMap(({ units, items = [] }) =>
     items.flatMap((text) => (units && text !== lines[units.line]?.name ? { line: units.line, text } : [])),
   );
@@ -23,7 +24,9 @@ export async function findMisnumberedRow(
     const folded = foldName(text);
     const named = texts.findIndex((ofLine) => ofLine.includes(folded));
     if (named >= 0 && !texts[line]?.includes(folded))
-      return `${describeValue(text)} is the order's line ${named}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
+      return finding(
+        "parcel-conflict",
+      )`${{ text }} is the order's line ${named}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
   }
   return undefined;
 }

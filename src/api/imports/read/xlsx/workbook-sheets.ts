@@ -8,7 +8,7 @@ import {
   serialDaysToUnixMs,
   uncomputedFormula,
 } from "../../cells/workbook-cells.ts";
-import { type FileProblem, saveAsCsvAdvice } from "../../findings/file-problem.ts";
+import { saveAsCsvAdvice } from "../text-encoding.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import { elementValueVisitor, readWorkbookContents, type WorkbookContents } from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
@@ -21,7 +21,7 @@ export interface SheetText {
   readonly hiddenLines: ReadonlySet<number>;
 }
 
-export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
+export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | { problem: string }> {
   try {
     const archive = await openArchive(bytes);
     const contents = await readWorkbookContents(archive);

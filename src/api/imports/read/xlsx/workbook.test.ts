@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { zipSync } from "fflate";
+import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../../interpret/item-file.ts";
 import { collectRows, summarizeFile } from "../../interpret/read-file.test-support.ts";
 import { parseCellFormat } from "./cell-format.ts";
@@ -89,7 +90,7 @@ test("a workbook with a cell far outside its table is refused, and so is a zip f
 
 async function sheetToCsv(sheet: string): Promise<string> {
   const sheets = await readSheetTexts(buildWorkbook({ Items: sheet }));
-  return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
+  return sheets instanceof Finding ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
 test("a workbook cell in scientific format keeps its exponent, so that an import can recognise a corrupted sku", async () => {
@@ -146,12 +147,8 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
       ["name", "available from", "available until"],
       ["A", ['s="2"', `${day}.4166666666`], ['s="2"', `${day}`]],
     ]);
-    const file = await openItemFile(
-      buildWorkbook({ Items }, settings),
-      { currency: "USD", decimals: 2 },
-      async () => {},
-    );
-    assert.ok(!("problem" in file));
+    const file = await openItemFile(buildWorkbook({ Items }, settings), { currency: "USD", decimals: 2 });
+    assert.ok(!(file instanceof Finding));
     const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
     assert.deepEqual(collectRows(file), [{ line: 2, name: "A", terms }]);
     assert.match(file.notes.warnings()[0]?.warning ?? "", /read as UTC/);

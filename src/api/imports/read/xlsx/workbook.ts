@@ -1,7 +1,7 @@
 /** Reads each workbook (`.xlsx`) in its own short-lived thread. Only that thread loads the zip and XML libraries. */
 import { moduleUrl } from "../../../../lib/module-url.ts";
 import { startThread } from "../../../../lib/threads/start-thread.ts";
-import { type FileProblem, saveAsCsvAdvice } from "../../findings/file-problem.ts";
+import { saveAsCsvAdvice } from "../text-encoding.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import type { SheetText } from "./workbook-sheets.ts";
 
@@ -9,11 +9,11 @@ import type { SheetText } from "./workbook-sheets.ts";
 export const isWorkbook = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(0, 4)) === "PK\u0003\u0004";
 
-export async function readWorkbook(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
+export async function readWorkbook(bytes: Uint8Array): Promise<readonly SheetText[] | { problem: string }> {
   const limits = { maxOldGenerationSizeMb: workbookLimits.heapMiB, maxYoungGenerationSizeMb: 16 };
   const thread = startThread(moduleUrl("./workbook-thread.ts", import.meta.url), bytes, limits);
   const tooMuch = { problem: `The workbook is too large or too complex to be read. ${saveAsCsvAdvice}` };
-  const { promise, resolve, reject } = Promise.withResolvers<readonly SheetText[] | FileProblem>();
+  const { promise, resolve, reject } = Promise.withResolvers<readonly SheetText[] | { problem: string }>();
   const timer = setTimeout(() => resolve(tooMuch), workbookLimits.readMs);
   thread.on("message", resolve);
   thread.on("error", (error: NodeJS.ErrnoException) =>

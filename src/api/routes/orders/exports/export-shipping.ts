@@ -3,6 +3,7 @@
  * filled in.
  */
 import type { PackingOrder } from "../../../../market/changes/packing-order.ts";
+import { parcelAtLocation } from "../../../../market/changes/parcel-at-location.ts";
 import { currentMetadata } from "../../../../market/changes/shown-order.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { ItemRow, OrderState } from "../../../../market/tables/rows.ts";
@@ -11,7 +12,6 @@ import type { TableReads } from "../../../http/exports/table-reads.ts";
 import { byteOrderMark, type CsvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import type { OrderConditions } from "../reading/order-conditions.ts";
 import { readUnpaidMark } from "../reading/read-unpaid.ts";
-import { parcelAtLocation } from "../shipping/parcel-at-location.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../shipping/unshipped-orders.ts";
 
 /**

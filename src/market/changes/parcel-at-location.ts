@@ -4,9 +4,9 @@
  * no unit gets two labels.
  */
 
-import type { PackingOrder } from "../../../../market/changes/packing-order.ts";
-import { unitsByItem } from "../../../../market/changes/parcel-parts.ts";
-import { sum } from "../../../../market/money/allocation/line-shares.ts";
+import { sum } from "../money/allocation/line-shares.ts";
+import type { PackingOrder } from "./packing-order.ts";
+import { unitsByItem } from "./parcel-parts.ts";
 
 type Part = PackingOrder["parts"][number];
 

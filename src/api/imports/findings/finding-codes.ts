@@ -1,0 +1,78 @@
+/** The table that says what each finding does in each job. The reference of findings is generated from it. */
+
+export type JobKind = "edit" | "receive" | "count" | "track";
+
+/**
+ * A question stops the import until it is answered, but is only a warning if the request names no job. A question that
+ * Bazaar `may ask` also needs the parameter `ask`, because version 0.9 accepted such files.
+ */
+type Verdict = "refuses" | "asks" | "may ask" | "warns";
+type Verdicts = Readonly<Partial<Record<JobKind, Verdict>>>;
+
+const stock = (verdict: Verdict): Verdicts => ({ receive: verdict, count: verdict });
+const items = (verdict: Verdict): Verdicts => ({ edit: verdict, ...stock(verdict) });
+const all = (verdict: Verdict): Verdicts => ({ ...items(verdict), track: verdict });
+
+export const findingCodes = {
+  "hidden-rows": [{ ...items("asks"), track: "may ask" }, "The sheet has hidden rows that would be read."],
+  "hidden-columns": [all("may ask"), "A column that would be read is hidden."],
+  "hidden-sheet": [all("may ask"), "The table is on a hidden sheet."],
+  "other-job": [items("asks"), "The title or the headings suggest another job."],
+  "quantity-column": [stock("asks"), "Several columns may have the quantity."],
+  "edited-on-hand": [{ count: "may ask" }, "An export may have the count under `on hand read-only`."],
+  "doubtful-units": [stock("asks"), "Rows list packs, or units that did not arrive."],
+  "unknown-unit": [stock("may ask"), "A row's unit is neither a single piece nor its item's unit."],
+  "sku-column": [items("may ask"), "Rows match no item, but another column has the market's skus."],
+  "item-conflict": [stock("asks"), "Two cells of a row name different items."],
+  "variant-conflict": [items("may ask"), "A row's sku and its size or color name different items."],
+  "repeated-count": [{ count: "asks" }, "An item's rows may be bins, recounts or subtotals."],
+  "similar-title": [items("asks"), "A new item may be an existing one with a corrected title."],
+  "renamed-location": [items("asks"), "A location may be an existing one under another name."],
+  "count-surplus": [{ count: "asks" }, "An item would keep more units than were counted."],
+  "unreadable-file": [all("refuses"), "The file is empty, damaged, or not a table."],
+  "unknown-encoding": [all("refuses"), "The encoding cannot be recognized."],
+  "which-sheet": [all("refuses"), "It is unclear which sheet has the table."],
+  "too-large": [all("refuses"), "The file exceeds a limit."],
+  "missing-column": [all("refuses"), "The headings, or a column that the job needs, were not found."],
+  "no-item-column": [items("refuses"), "No heading says which column names the items."],
+  "rival-columns": [all("refuses"), "Two columns have the same meaning and different cells."],
+  "unclear-heading": [items("refuses"), "A heading suggests that its numbers mean something else."],
+  "wrong-option": [items("refuses"), "A parameter does not fit the file."],
+  "decimal-mark": [items("refuses"), "A number such as `1,250` can be read in two ways."],
+  "malformed-row": [all("refuses"), "A row does not fit the headings, or names no item."],
+  "total-row": [items("refuses"), "A row seems to be a total."],
+  "invalid-value": [all("refuses"), "A cell has a value that its column does not allow."],
+  "damaged-value": [all("refuses"), "A spreadsheet has changed a cell, or left an error in it."],
+  "price-unit": [items("refuses"), "A price seems to confuse cents with whole amounts."],
+  "unknown-item": [items("refuses"), "A row matches no item, and cannot add one."],
+  "ambiguous-item": [items("refuses"), "A row may mean several items, or duplicate one."],
+  "sku-conflict": [items("refuses"), "A row's sku or name belongs to another item."],
+  "repeated-item": [items("refuses"), "Several rows or cells set the same value of one item."],
+  "invalid-link": [items("refuses"), "A row's product, options or components are invalid."],
+  "outdated-export": [items("refuses"), "An edited value has also changed since the export."],
+  "unknown-location": [all("refuses"), "The market has no such location."],
+  "invalid-location": [items("refuses"), "A location cannot be added or renamed as requested."],
+  "missing-location": [items("refuses"), "A row does not say where its units are."],
+  "uncounted-bin": [{ count: "refuses" }, "Only some of an item's bins were counted."],
+  "no-own-stock": [items("refuses"), "A row gives units to a bundle that has no stock of its own."],
+  "reserved-units": [items("refuses"), "A quantity conflicts with held or committed units."],
+  "stock-limit": [items("refuses"), "A stock would be negative or too large."],
+  "parcel-conflict": [{ track: "refuses" }, "A parcel contradicts its order or the pick list."],
+  "order-closed": [{ track: "refuses" }, "The order is cancelled or fully refunded."],
+  "market-refusal": [all("refuses"), "The market's own checks refuse the change."],
+  "skipped-row": [all("warns"), "A row is skipped."],
+  "unread-sheet": [all("warns"), "Other sheets have content too."],
+  "unread-column": [all("warns"), "A column that may matter was not read."],
+  "adjusted-value": [items("warns"), "A value was shortened, rounded or otherwise adjusted."],
+  restriction: [items("warns"), "A column restricts selling."],
+  "uncertain-match": [items("warns"), "A row differs from the item to which it is applied."],
+  "possible-duplicate": [items("warns"), "A new item resembles an existing one."],
+  "stock-meaning": [items("warns"), "The stock changes in a way that may be unexpected, or not at all."],
+  "sale-change": [items("warns"), "An item goes on sale, becomes free, or ships differently."],
+  "foreign-export": [items("warns"), "The export is from another market, so all of its values apply."],
+  "incomplete-check": [items("warns"), "A check could not be completed."],
+  "unknown-status": [{ track: "warns" }, "A parcel's status is not understood."],
+  "further-parcel": [{ track: "warns" }, "A row may mean a parcel that the order has already."],
+} as const satisfies Record<string, readonly [Verdicts, meaning: string]>;
+
+export type FindingCode = keyof typeof findingCodes;

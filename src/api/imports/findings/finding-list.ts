@@ -1,0 +1,39 @@
+/** Sorts the findings of one import into problems and warnings. It counts all, and keeps those that a reply lists. */
+import type { Finding } from "./finding.ts";
+import { type Job, stopsImport } from "./job.ts";
+import { importLimits } from "./limits.ts";
+
+export class FindingList {
+  readonly problems: Finding[] = [];
+  readonly warnings: Finding[] = [];
+  problemCount = 0;
+  warningCount = 0;
+  readonly #job: Job;
+
+  constructor(job: Job) {
+    this.#job = job;
+  }
+
+  add(found: Finding | undefined): undefined {
+    if (found === undefined) return;
+    if (stopsImport(this.#job, found.code)) {
+      if (++this.problemCount <= importLimits.listed) this.problems.push(found);
+    } else if (++this.warningCount <= importLimits.listed) this.warnings.push(found);
+  }
+
+  /** Like `add`, but lists the warnings among `all` before the earlier ones, because they matter more. */
+  addUrgent(all: readonly Finding[]): void {
+    const warnings = all.filter(({ code }) => !stopsImport(this.#job, code));
+    for (const found of all) if (stopsImport(this.#job, found.code)) this.add(found);
+    this.warningCount += warnings.length;
+    this.warnings.unshift(...warnings.slice(0, importLimits.listed));
+    this.warnings.splice(importLimits.listed);
+  }
+
+  /** Adds the question about a column of skus. It replaces the problems if they call items unknown that it may name. */
+  addSkuColumn(question: Finding): void {
+    if (this.problems.every(({ code }) => code !== "unknown-item")) return this.addUrgent([question]);
+    this.problems.splice(0, this.problems.length, question);
+    this.problemCount = 1;
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * A finding is what a stage of an import reports about a file: a code, its facts and its remedies. It is written as a
+ * template, such as finding("unknown-item")`There is no item ${{ sku }}. Say ${skipUnknown}.` An object in the template
+ * is a fact, and a remedy is worded for each interface. So no program needs to read a sentence.
+ */
+import type { FindingCode } from "./finding-codes.ts";
+import { listHeadings, quoteCellText } from "./quote-cell-text.ts";
+
+/** A change to the request that settles a finding. `remedySchema` describes the fields for clients. */
+export interface Remedy {
+  readonly label: string;
+  readonly parameter: string;
+  readonly value?: string;
+  readonly input?: "heading" | "location" | "text";
+  readonly units?: number;
+}
+
+type Facts = Readonly<Record<string, string | number | readonly string[] | undefined>>;
+
+/** Some words of a finding, with the facts and remedies that they mention. */
+export interface Phrase {
+  /** The words for the command line, where a remedy is a flag. */
+  readonly message: string;
+  /** The words for a screen, where a remedy is the label of a control. */
+  readonly text: string;
+  readonly facts: Facts;
+  readonly remedies: readonly Remedy[];
+}
+
+type TemplatePart = string | number | undefined | Phrase | Facts;
+
+const isPhrase = (part: Phrase | Facts): part is Phrase => "remedies" in part;
+
+const formatFact = (fact: Facts[string] = ""): string =>
+  typeof fact === "object" ? listHeadings(fact) : typeof fact === "string" ? quoteCellText(fact) : `${fact}`;
+
+function toPhrase(part: TemplatePart = ""): Phrase {
+  if (typeof part !== "object") return { message: `${part}`, text: `${part}`, facts: {}, remedies: [] };
+  return isPhrase(part) ? part : { ...toPhrase(Object.values(part).map(formatFact).join()), facts: part };
+}
+
+export function phrase(words: TemplateStringsArray, ...given: readonly TemplatePart[]): Phrase {
+  const parts = given.map(toPhrase);
+  const join = (form: "message" | "text"): string =>
+    words.reduce((start, next, i) => start + parts[i - 1]?.[form] + next);
+  const facts = Object.assign({}, ...parts.map((part) => part.facts));
+  return {
+    message: join("message"),
+    text: join("text"),
+    facts,
+    remedies: parts.flatMap((part) => part.remedies),
+  };
+}
+
+/** One answer to a question. `answer` is `ID=VALUE`, and `units` is what the file lists if it is read in this way. */
+export interface Choice {
+  readonly answer: string;
+  readonly label: string;
+  readonly units?: number;
+}
+
+interface Details {
+  /** The line number, from 1 as in editors and spreadsheets. Absent if the finding concerns the whole file. */
+  readonly line?: number | undefined;
+  /** The file's headings, if choosing other columns may settle the finding. */
+  readonly headings?: readonly string[];
+  readonly choices?: readonly Choice[];
+  /** What a question says if it is only a warning: what the import does without an answer. */
+  readonly unasked?: Phrase;
+}
+
+export class Finding {
+  readonly code: FindingCode;
+  readonly words: Phrase;
+  readonly details: Details;
+
+  constructor(code: FindingCode, words: Phrase, details: Details) {
+    this.code = code;
+    this.words = words;
+    this.details = details;
+  }
+
+  with(details: Details): Finding {
+    return new Finding(this.code, this.words, { ...this.details, ...details });
+  }
+
+  at(line: number | undefined): Finding {
+    return this.with({ line });
+  }
+
+  /** Offers the first 200 headings that are neither empty nor longer than 100 characters. */
+  offering(headings: readonly string[]): Finding {
+    return this.with({
+      headings: headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200),
+    });
+  }
+}
+
+export const finding =
+  (code: FindingCode, line?: number) =>
+  (words: TemplateStringsArray, ...parts: readonly TemplatePart[]): Finding =>
+    new Finding(code, phrase(words, ...parts), { line });

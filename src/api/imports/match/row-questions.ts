@@ -1,0 +1,83 @@
+/** Checks a row's unit and options against the item of its sku. Each question is asked once, about its first row. */
+
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { unanswered } from "../findings/job.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { optionsLabel } from "../interpret/columns/item-row.ts";
+import { repairAdvice } from "../read/hidden-parts.ts";
+import { hasOptionsOf, isSameName, productNameOf, statedOptionsOf } from "./item-likeness.ts";
+import type { CandidateItems } from "./source-lookup.ts";
+
+/** The question about units names at most this many. */
+const listedUnitsMax = 10;
+
+export class RowQuestions {
+  readonly #job: Job;
+  readonly #unknownUnits = new Set<string>();
+  #unknownUnitLine: number | undefined;
+  #variantQuestion: Finding | undefined;
+  /** The options that each item's first row states, by the item's id. */
+  readonly #optionsByItem = new Map<number, string>();
+
+  constructor(job: Job) {
+    this.#job = job;
+  }
+
+  checkUnit({ line, unit }: ItemFileRow, item: ItemRow): void {
+    if (unit === undefined || isSameName(unit, item.terms?.unit)) return;
+    this.#unknownUnitLine ??= line;
+    if (this.#unknownUnits.size < listedUnitsMax) this.#unknownUnits.add(unit);
+  }
+
+  /** Notes a row whose options contradict its sku. Returns the variant with these options, if the answer prefers it. */
+  checkOptions(row: ItemFileRow, found: CandidateItems): ItemRow | undefined {
+    const options = optionsLabel(statedOptionsOf(row));
+    const item = options === "" ? undefined : found.items.withSku(row.sku ?? "");
+    const answer = this.#job.answers.get("variant");
+    if (item === undefined || answer === "sku") return undefined;
+    const product = productNameOf(item);
+    if (product !== undefined && hasOptionsOf(row, item)) return undefined;
+    const siblings = (product && found.byProduct.get(nameKey(product))) || [];
+    const [meant, other] = siblings.filter((one) => hasOptionsOf(row, one));
+    const isClear = meant !== undefined && other === undefined;
+    if (isClear && answer === "options") return meant;
+    const earlier = this.#optionsByItem.get(item.id) ?? options;
+    this.#optionsByItem.set(item.id, earlier);
+    // Suppliers have their own words for sizes, so options that name no variant are a conflict only if they vary.
+    if (meant === undefined && isSameName(earlier, options)) return undefined;
+    const rival = meant
+      ? phrase`mean ${{ otherItem: meant.name }}`
+      : phrase`differ from its earlier row's ${{ earlier }}`;
+    const conflict = phrase`The sku ${{ sku: row.sku }} belongs to ${{ item: item.name }}, but the row's options ${{ options }} ${rival}.`;
+    const choices = [{ answer: "variant=sku", label: "The sku decides" }];
+    if (isClear) choices.push({ answer: "variant=options", label: "The options decide" });
+    this.#variantQuestion ??= finding(
+      "variant-conflict",
+      row.line,
+    )`${conflict} Correct the file, or choose what decides in all such rows.`.with({
+      choices,
+      unasked: phrase`${conflict} This import follows the sku in all such rows.`,
+    });
+    return undefined;
+  }
+
+  questions(): Finding[] {
+    const units = phrase`The file has units that may not be single pieces: ${{ units: [...this.#unknownUnits] }}.`;
+    const unitQuestion = finding(
+      "unknown-unit",
+      this.#unknownUnitLine,
+    )`${units} If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`.with(
+      {
+        choices: [{ answer: "unit=confirm", label: "Yes, read them as they are" }],
+        unasked: phrase`${units} This import reads the quantities as they are. ${repairAdvice[this.#job.kind]}`,
+      },
+    );
+    return unanswered(this.#job, [
+      this.#variantQuestion,
+      this.#unknownUnits.size > 0 ? unitQuestion : undefined,
+    ]);
+  }
+}

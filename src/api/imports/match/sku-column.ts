@@ -1,0 +1,65 @@
+/** Finds the column that has the market's skus by its contents, whatever its heading says. */
+import { setImmediate } from "node:timers/promises";
+import { exceedsNameLength } from "../../../market/values/names.ts";
+import { cellText } from "../cells/cell-text.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { importLimits } from "../findings/limits.ts";
+import { useColumnAt } from "../interpret/columns/user-column-mapping.ts";
+import type { TableHeader } from "../interpret/table-header.ts";
+import { isExport, quantityPlaces } from "../interpret/table-header.ts";
+import { detectTableLayout } from "../interpret/table-layout.ts";
+import { dataRecords, yieldPoint } from "../read/data-records.ts";
+import type { FoundTable } from "../read/found-table.ts";
+import type { MarketLookup } from "./market-lookup.ts";
+
+/** Bounds the look-up: only this many columns of a table are searched. */
+const columnsMax = 100;
+
+/** Whether the column may have skus. One that is read as a number or a link means something else. */
+function mayHaveSkus(header: TableHeader, place: number): boolean {
+  const { columns } = header;
+  if (place === columns.get("name") || place === columns.get("title")) return true;
+  return ![...columns.values(), ...quantityPlaces(header)].includes(place);
+}
+
+/** Offers the columns in which these rows, which matched no item, have skus. Without `lines`, it tries the first rows. */
+export async function skuColumnQuestion(
+  { bytes, encoding, header }: FoundTable<TableHeader>,
+  lines: ReadonlySet<number> | undefined,
+  market: MarketLookup,
+): Promise<Finding | undefined> {
+  if (lines?.size === 0 || isExport(header)) return undefined;
+  const { headings } = header;
+  const links = detectTableLayout(header).places;
+  const places = [...headings.keys()]
+    .filter((i) => mayHaveSkus(header, i) && !links.includes(i))
+    .slice(0, columnsMax);
+  const rows: string[][] = [];
+  for (const record of dataRecords(bytes, encoding, header)) {
+    if (record === yieldPoint) await setImmediate();
+    else if (lines?.has(record.line) !== false) rows.push(places.map((i) => cellText(record.cells[i] ?? "")));
+    if (rows.length === (lines?.size ?? importLimits.rowsPerComparison)) break;
+  }
+  const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
+  const known = new Set(
+    skus.length === 0 ? [] : (await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku),
+  );
+  const [best, ...others] = places
+    .map((place, i) => ({ place, count: rows.filter((row) => known.has(row[i])).length }))
+    .filter(({ count }) => count > 0)
+    .sort((a, b) => b.count - a.count);
+  if (best === undefined) return undefined;
+  const { place, count } = best;
+  const alternatives = others.map((other) => useColumnAt("sku", other.place, headings));
+  const offer = alternatives.reduce(
+    (all, one) => phrase`${all} or ${one}`,
+    useColumnAt("sku", place, headings),
+  );
+  const question = finding(
+    "sku-column",
+    header.line,
+  )`The column ${{ heading: headings[place] }} has your skus in ${{ count }} of the rows that match no item. To find the items by it, use ${offer}.`;
+  return question
+    .offering(headings)
+    .with({ choices: [{ answer: "skus=none", label: "No, these are not our skus" }] });
+}

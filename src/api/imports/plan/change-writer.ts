@@ -1,0 +1,106 @@
+/** Encodes the planned changes into the parts of an import, in an order in which a bundle follows its components. */
+import { setImmediate } from "node:timers/promises";
+import type { ImportRow } from "../../../features/imports/import-rows.ts";
+import { importRow } from "../../../features/imports/import-rows.ts";
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import { stockAt } from "../../../market/items/item-stock.ts";
+import { Finding } from "../findings/finding.ts";
+import type { FindingList } from "../findings/finding-list.ts";
+import { importLimits } from "../findings/limits.ts";
+import type { ImportLocations } from "../match/import-locations.ts";
+import type { MarketLookup } from "../match/market-lookup.ts";
+import { ImportLinks } from "./import-links.ts";
+import type { ItemDifference } from "./item-comparison.ts";
+import { expressAsMove } from "./stock-comparison.ts";
+
+export interface PlannedRow {
+  readonly line: number;
+  readonly change: ItemDifference;
+  readonly source?: ItemSource | undefined;
+}
+
+export class ChangeWriter {
+  /** The encoded changes, split into parts that are each submitted as one command. */
+  readonly parts: Uint8Array[] = [];
+  /** Whether the changes have products, bundles (`uses`) or locations, which older rules versions do not support. */
+  hasProductsBundlesOrLocations = false;
+  readonly links = new ImportLinks();
+  /** Rows whose changes are written last, such as bundles that use an item which a later row may add. */
+  readonly postponed: PlannedRow[] = [];
+  readonly #writer = new ByteWriter(importLimits.partBytes + 1_024);
+  readonly #market: MarketLookup;
+  readonly #locations: ImportLocations;
+  readonly #findings: FindingList;
+  #rowsWritten = 0;
+  #locationsWritten = 0;
+
+  constructor(market: MarketLookup, locations: ImportLocations, findings: FindingList) {
+    this.#market = market;
+    this.#locations = locations;
+    this.#findings = findings;
+  }
+
+  /** Writes a batch of changes, after the locations that the file has added so far. */
+  async write(changes: readonly PlannedRow[]): Promise<void> {
+    for (const location of this.#locations.added.slice(this.#locationsWritten)) {
+      this.#writeRow({ kind: "add-location", ...location });
+      this.#locationsWritten++;
+      this.hasProductsBundlesOrLocations = true;
+    }
+    const used = changes.flatMap(({ change }) => change.links.uses?.map(({ name }) => name) ?? []);
+    const names = this.links.namesToLookUp(used);
+    if (names.length > 0)
+      this.links.recordLookup(names, await this.#market.items({ ids: [], names, skus: [] }));
+    for (const planned of changes) {
+      const { change } = planned;
+      const { uses = [] } = change.links;
+      if (this.links.canResolveUses(uses)) this.#writeChange(planned);
+      else this.postponed.push(planned);
+      if (change.kind === "added")
+        this.links.recordFileItem({ name: change.item.name, hasUses: uses.length > 0 });
+      else if (change.edit.texts?.name !== undefined) {
+        const { id, links } = change.item;
+        this.links.recordFileItem({ id, name: change.edit.texts.name, hasUses: links?.uses !== undefined });
+      }
+    }
+  }
+
+  /** Writes the postponed rows, and completes the last part. */
+  async finish(): Promise<void> {
+    for (const [i, planned] of this.postponed.entries()) {
+      if ((i + 1) % importLimits.rowsPerComparison === 0) await setImmediate();
+      this.#writeChange(planned);
+    }
+    if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
+  }
+
+  #writeChange({ line, change, source }: PlannedRow): void {
+    const { product, uses: named } = change.links;
+    const uses = named && this.links.resolveUses(named, change.kind === "added" ? undefined : change.item.id);
+    if (uses instanceof Finding) return this.#findings.add(uses.at(line));
+    const { stocks } = change.kind === "added" ? change.item : change.edit;
+    this.hasProductsBundlesOrLocations ||=
+      product !== undefined || uses !== undefined || stocks !== undefined;
+    if (change.kind === "added") {
+      const item = { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) };
+      return this.#writeRow({ kind: "add-item", ...(source && { source }), item });
+    }
+    const { item, edit } = change;
+    return this.#writeRow({
+      ...{ kind: "edit-item", item: { kind: "id", id: item.id }, ...edit },
+      ...(edit.delta !== undefined && { supplied: stockAt(item).supplied }),
+      ...(product !== undefined && { product }),
+      ...(uses !== undefined && { uses }),
+      ...(source && { source }),
+      // Rules versions that cannot store sources cannot move stock either.
+      ...(this.#market.sources && expressAsMove(edit, this.#locations.notForSaleNames)),
+    });
+  }
+
+  #writeRow(row: ImportRow): void {
+    importRow.write(this.#writer, row);
+    if (++this.#rowsWritten % importLimits.partRows === 0 || this.#writer.length >= importLimits.partBytes)
+      this.parts.push(this.#writer.finish());
+  }
+}

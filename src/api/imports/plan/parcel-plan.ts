@@ -1,0 +1,183 @@
+/** Plans the command for one parcel of a tracking table, from its rows, its order and the pick list. */
+
+import {
+  activeFulfillments,
+  linesToShip,
+  parcelsWithTracking,
+} from "../../../features/orders/fulfillments.ts";
+import { hasDuplicateLine } from "../../../features/orders/returns.ts";
+import type { PackingOrder } from "../../../market/changes/packing-order.ts";
+import { parcelAtLocation } from "../../../market/changes/parcel-at-location.ts";
+import { currentTracking } from "../../../market/changes/shown-order.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
+import type { LineQuantities } from "../../../market/tables/order-events.ts";
+import { eventsOfKind } from "../../../market/tables/order-events.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { foldName } from "../../../market/values/names.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import type { ParcelRow } from "../interpret/parcels/parcel-file.ts";
+import type { ListedParts } from "../match/parcels/listed-parcel.ts";
+import {
+  hasOtherParcel,
+  isRecorded,
+  listedPartsOf,
+  mayBeReprint,
+  takeFromList,
+  wasReplaced,
+} from "../match/parcels/listed-parcel.ts";
+import { partsOfRow } from "../match/parcels/parts-of-row.ts";
+
+export type Shipment = Exclude<ReturnType<typeof buildFulfillCommand>, Finding>;
+
+/** What an import knows about an order besides its state. */
+export interface OrderInTable {
+  /** The tracking texts of its rows: of those that ship, and of all, including voided labels. */
+  readonly texts: ReadonlySet<string>;
+  readonly allTexts: ReadonlySet<string>;
+  /** The order as its earlier rows have left it, with the units where they are booked. */
+  readonly booked: PackingOrder;
+  /** What its earlier rows have left of the pick list. Absent if the market's rules cannot name a parcel's parts. */
+  listed: ListedParts | undefined;
+}
+
+/** Builds the `fulfill` command for one parcel's rows. Returns a finding if the rows contradict each other. */
+export function buildFulfillCommand(
+  state: OrderState,
+  rows: readonly ParcelRow[],
+  { booked, listed }: OrderInTable,
+) {
+  const { order, tracking, location } = rows[0] as ParcelRow;
+  const lines = rows.flatMap(({ units }) => units ?? []);
+  if (hasDuplicateLine(lines) || (lines.length > 0 && lines.length < rows.length))
+    return finding(
+      "parcel-conflict",
+    )`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
+  const isOneLocation = new Set(rows.map((row) => foldName(row.location ?? ""))).size === 1;
+  const { parts } = booked;
+  const isAsBooked = ({ units, location: named }: ParcelRow): boolean =>
+    named === undefined ||
+    parts.every((part) => (units && part.line !== units.line) || foldName(part.location) === foldName(named));
+  const isWhole = isOneLocation && location !== undefined;
+  const picked = listed && !isWhole ? rows.flatMap((row) => partsOfRow(state.order, row)) : [];
+  if (!isOneLocation && picked.length === 0 && !rows.every(isAsBooked))
+    return finding(
+      "parcel-conflict",
+    )`The rows with this tracking text name several locations. Name one, or give each location's units their own tracking text.`;
+  return {
+    kind: "fulfill",
+    order,
+    tracking,
+    once: true,
+    ...(lines.length > 0 && { lines }),
+    ...(isWhole && { location }),
+    ...(picked.length > 0 && { parts: picked }),
+  } as const;
+}
+
+/**
+ * Completes a parcel's command from the pick list, and takes its units off that list. A location without lines ships
+ * its share of the order. If it has nothing on the list, or the quantity says so, it ships the whole order.
+ */
+export function followPickList(
+  state: OrderState,
+  rows: readonly ParcelRow[],
+  given: Shipment,
+  table: OrderInTable,
+) {
+  if (table.listed === undefined) return given;
+  const recorded = isRecorded(state, rows);
+  if (recorded === true) return given;
+  const onceAfter = parcelsWithTracking(state, given.tracking).at(-1)?.id;
+  // A text with a digit is a label's number, and names one parcel. A word such as "untracked" may name several.
+  if (recorded === "changed" || (onceAfter !== undefined && /\d/.test(given.tracking)))
+    return finding(
+      "parcel-conflict",
+    )`The order has a parcel with this tracking text and other units. Undo it on the order's page, or give this parcel its own text.`;
+  const withZeros = [...currentTracking(state).values()].find(
+    (text) => text !== given.tracking && text.replace(/^0+/, "") === given.tracking,
+  );
+  if (withZeros !== undefined)
+    return finding(
+      "parcel-conflict",
+    )`The order has a parcel with the tracking text ${{ withZeros }}. A spreadsheet may have dropped its leading zeros: format the column as text, and paste it again.`;
+  if (wasReplaced(state, given.tracking, table.texts))
+    return finding(
+      "parcel-conflict",
+    )`The parcel with this tracking text was undone, and another was recorded since. If this one has left too, record it on the order's page.`;
+  const { booked } = table;
+  const unitsPerLine = (parts: ListedParts): string => {
+    const units = booked.lines.map(() => 0);
+    for (const { line, quantity } of parts) units[line] = (units[line] ?? 0) + quantity;
+    return `${units}`;
+  };
+  // The list is outdated if the order has changed since it was read, or an earlier row has not followed it.
+  const listed = unitsPerLine(table.listed) === unitsPerLine(booked.parts) ? table.listed : booked.parts;
+  const { location, ...unplaced } = given;
+  const at = listed.find((part) => foldName(part.location) === foldName(location ?? ""))?.location;
+  const share = at === undefined || given.lines ? [] : parcelAtLocation({ ...booked, parts: listed }, at);
+  if (at !== undefined && !given.lines && share.length === 0)
+    return finding(
+      "parcel-conflict",
+    )`On the pick list, ${{ at }} only supplies parts for another location's parcel. Write the location that packs it, or none. If all units did leave this location, give "line" and "quantity".`;
+  const isShare = share.length > 0 && matchesTotal(state, rows, share);
+  const shipment = {
+    ...(isShare ? { ...unplaced, lines: share.map(({ line, quantity }) => ({ line, quantity })) } : given),
+    ...(onceAfter !== undefined && { onceAfter }),
+  };
+  const lines = linesToShip(state, shipment);
+  if ("reason" in lines) return shipment;
+  const parts = isShare
+    ? share.flatMap((each) => each.parts)
+    : lines.flatMap((units) => {
+        const row = rows.find((each) => each.units?.line === units.line) ?? (rows[0] as ParcelRow);
+        const named = partsOfRow(state.order, { ...row, units });
+        return named.length > 0 ? named : listedPartsOf(state.order, listed, units);
+      });
+  const { rest, exceeded } = takeFromList(listed, parts);
+  // Any location may ship an order, but a second parcel beyond the pick list is more likely the first one, corrected.
+  const doubtful = exceeded.find(
+    (each) => onceAfter !== undefined || hasOtherParcel(state, table.texts, [], each),
+  );
+  if (doubtful !== undefined)
+    return finding(
+      "parcel-conflict",
+    )`The pick list does not have these units at ${{ doubtful }}, and the order has a parcel that may be this one. Correct that parcel on the order's page, or record this one there.`;
+  if (mayBeReprint(state, rows, table.allTexts, parts, exceeded.length > 0))
+    return finding(
+      "parcel-conflict",
+    )`This may be a reprinted label of a parcel that has left, and would ship another location's units. If so, choose “Edit tracking” on the order's page. If it is a further parcel, write the location that the pick list has for it in the column "location", or choose “Mark as fulfilled” on the order's page.`;
+  table.listed = rest;
+  return parts.length === 0 || (location !== undefined && !isShare) ? shipment : { ...shipment, parts };
+}
+
+/** Whether the rows' quantities without a line, if any, count these units: together, or each by itself. */
+export function matchesTotal(
+  { order }: OrderState,
+  rows: readonly ParcelRow[],
+  lines: LineQuantities,
+): boolean {
+  const totals = rows.flatMap(({ total }) => total ?? []);
+  const units = sum(lines.map(({ quantity }) => quantity));
+  // A label program may count downloads too.
+  const others = order.lines.filter((_, i) => !order.details?.shipping?.some(({ line }) => line === i));
+  return [units, units + sum(others.map(({ quantity }) => quantity))].some(
+    (whole) => sum(totals) === whole || totals.every((total) => total === whole),
+  );
+}
+
+/**
+ * Returns the fulfillments without a tracking text that the rows may describe. There are none if a text of the order
+ * was removed or erased, because the rows may have that text.
+ */
+export function untrackedFulfillments(state: OrderState, rows: readonly ParcelRow[]) {
+  const tracked = currentTracking(state);
+  const untracked = activeFulfillments(state).filter(({ id }) => !tracked.has(id));
+  const changed = new Set(eventsOfKind(state, "tracking-changed").map(({ id }) => id));
+  if (untracked.some(({ id, texts }) => texts !== undefined || changed.has(id))) return [];
+  const key = (lines: LineQuantities): string =>
+    `${lines.map(({ line, quantity }) => `${line}x${quantity}`).sort()}`;
+  const named = key(rows.flatMap(({ units }) => units ?? []));
+  return untracked.filter(({ lines }) =>
+    named === "" ? matchesTotal(state, rows, lines) : key(lines) === named,
+  );
+}

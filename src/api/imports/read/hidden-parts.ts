@@ -1,0 +1,74 @@
+/** Asks whether the parts of a workbook that its author does not see should be read. */
+
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { useJob } from "../findings/remedies.ts";
+import type { FoundTable } from "./found-table.ts";
+
+export const formatUnits = (units: number): string => `${units} ${units === 1 ? "unit" : "units"}`;
+
+/** How to undo a wrong reading. Receiving a delivery again under another name would add its units twice. */
+export const repairAdvice = {
+  receive: "If that is wrong and the units were added, correct the stock by the difference.",
+  count: phrase`If that is wrong, use ${useJob("count")} with the right units of each changed item.`,
+  edit: "To leave them out, import a copy of the visible rows.",
+  track: "If their parcels have not left, undo them on the orders' pages.",
+} as const;
+
+/** `total` is given if the file has one column of quantities: all of its units, and those in hidden rows. */
+export function hiddenRowsQuestion(
+  { kind }: Pick<Job, "kind">,
+  { sheet, header }: FoundTable,
+  total?: { readonly units: number; readonly hiddenUnits?: number },
+): Finding | undefined {
+  const line = [...(sheet?.hiddenLines ?? [])].find((one) => one > header.line);
+  if (line === undefined) return undefined;
+  const hidden = total?.hiddenUnits ?? 0;
+  const rows = total ? `${formatUnits(hidden)} in hidden rows` : "hidden rows";
+  const question = finding(
+    "hidden-rows",
+    line,
+  )`The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`;
+  return question.with({
+    choices: [
+      {
+        answer: "hidden=skip",
+        label: "Only the visible rows",
+        ...(total && { units: total.units - hidden }),
+      },
+      { answer: "hidden=read", label: "The hidden rows too", ...(total && { units: total.units }) },
+    ],
+    unasked: phrase`This import includes ${rows}. ${repairAdvice[kind]}`,
+  });
+}
+
+/** `places` are the indexes of the columns that are read. */
+export function hiddenColumnsQuestion(
+  { sheet, header }: FoundTable,
+  places: Iterable<number>,
+): Finding | undefined {
+  const headings = [...places].flatMap((i) => (sheet?.hiddenColumns.has(i) && header.headings[i]) || []);
+  if (headings.length === 0) return undefined;
+  return finding(
+    "hidden-columns",
+    header.line,
+  )`These columns are hidden: ${{ headings }}. Should they be read?`.with({
+    choices: [
+      { answer: "hidden-columns=skip", label: "Only the visible columns" },
+      { answer: "hidden-columns=read", label: "The hidden columns too" },
+    ],
+    unasked: phrase`This import reads hidden columns: ${{ headings }}.`,
+  });
+}
+
+export function hiddenSheetQuestion({ sheet }: FoundTable): Finding | undefined {
+  if (!sheet?.isHidden) return undefined;
+  const skip = { answer: "hidden-sheet=skip", label: "Only the visible sheets" };
+  const read = { answer: "hidden-sheet=read", label: "Yes, read the hidden sheet" };
+  return finding(
+    "hidden-sheet",
+  )`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with({
+    choices: sheet.others.some(({ isHidden }) => !isHidden) ? [skip, read] : [read],
+    unasked: phrase`This import reads the hidden sheet ${{ sheet: sheet.name }}.`,
+  });
+}

@@ -1,0 +1,138 @@
+/** Shows findings in replies: each with its sentences for the command line, and with its code, facts and remedies. */
+
+import { present } from "../../../lib/assert.ts";
+import type { ErrorKind, Problem } from "../../http/request/problem.ts";
+import { problem } from "../../http/request/problem.ts";
+import { array, integer, namedSchema, rawJsonSchema, reply, stringEnum } from "../../http/schemas/replies.ts";
+import type { Finding, Phrase } from "../../imports/findings/finding.ts";
+import { commandOf, flagOf } from "../../imports/findings/remedies.ts";
+
+const remedySchema = namedSchema(
+  "Remedy",
+  reply(
+    {
+      label: describe("A description of the remedy, to show to a person.", string),
+      parameter: describe("The query parameter to change before you send the file again.", string),
+    },
+    {
+      value: describe("The parameter's value. If absent, send the file without the parameter.", string),
+      input: describe(
+        "What a person must choose or type. Append it to `value`.",
+        stringEnum("heading", "location", "text"),
+      ),
+      units: describe("The total number of units that Bazaar would then read from the file.", integer),
+    },
+  ),
+);
+
+export const findingFields = {
+  code: describe("What was found. docs/reference/findings.md lists the codes.", string),
+  text: describe(
+    "The finding in sentences for a screen: it names each remedy by its label, and no flag.",
+    string,
+  ),
+  facts: rawJsonSchema({
+    description: "The values that the sentences mention, by name.",
+    type: "object",
+    additionalProperties: true,
+  }),
+  remedies: describe("The changes to the request that may settle the finding.", array(remedySchema)),
+};
+
+const choices = describe(
+  "The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`.",
+  array(
+    reply(
+      {
+        answer: describe(
+          "To pick this choice, import the file again with this value in the query parameter `answer`.",
+          string,
+        ),
+        label: describe("A description of the choice, to show to a person.", string),
+      },
+      {
+        units: describe(
+          "The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column.",
+          integer,
+        ),
+      },
+    ),
+  ),
+);
+
+const headingsField = describe(
+  "The file's headings, if another choice of columns may fix the problem.",
+  array(string),
+);
+
+export const fileProblemSchema = namedSchema(
+  "FileProblem",
+  reply({ problem: string, ...findingFields }, { line: integer, headings: headingsField, choices }),
+);
+
+export const fileWarningSchema = namedSchema(
+  "FileWarning",
+  reply({ warning: string, ...findingFields }, { line: integer }),
+);
+
+export const fileRefusedError: ErrorKind = {
+  reason: "file-refused",
+  status: 422,
+  meaning: "The file cannot be imported. `problems` says why.",
+  facts: {
+    problemCount: integer,
+    problems: array(
+      reply({ problem: string, ...findingFields }, { line: integer, headings: headingsField, choices }),
+    ),
+  },
+};
+
+function showData({ code, details }: Finding, { text, facts, remedies }: Phrase): object {
+  const answers = details.choices?.map(({ answer, ...shown }) => ({
+    parameter: "answer",
+    value: answer,
+    ...shown,
+  }));
+  return { code, text, facts, remedies: [...(answers ?? []), ...remedies] };
+}
+
+export function showProblem(found: Finding): object {
+  const { line, headings, choices } = found.details;
+  return { line, problem: found.words.message, headings, choices, ...showData(found, found.words) };
+}
+
+/** An unasked question is about the whole import, so it has no line. */
+export function showWarning(found: Finding): object {
+  const { line, unasked } = found.details;
+  const words = unasked ?? found.words;
+  return { line: unasked ? undefined : line, warning: words.message, ...showData(found, words) };
+}
+
+/** How a request writes each parameter whose flag a sentence may name. */
+const parameterForms = {
+  ...{ column: "column=NAME=HEADING", sheet: "sheet", location: "location", similar: "similar" },
+  ...{ skipUnknown: "skipUnknown=true", newLocation: "newLocation", sameLocation: "sameLocation" },
+  ...{ decimal: "decimal", setStock: "setStock=true" },
+};
+
+export function fileRefusedProblem(problems: readonly Finding[], problemCount = problems.length): Problem {
+  const { details, words } = present(problems[0], "a problem");
+  const where = details.line === undefined ? "" : `Line ${details.line}: `;
+  const more =
+    problemCount > 1
+      ? ` There ${problemCount === 2 ? "is 1 more problem" : `are ${problemCount - 1} more problems`}.`
+      : "";
+  const offers = (parameter: string, value?: string): boolean =>
+    words.remedies.some((one) => one.parameter === parameter && (value ?? one.value) === one.value);
+  const translations = [
+    ...Object.entries(parameterForms).flatMap(([name, form]) =>
+      offers(name) ? `${flagOf(name)} is the parameter ${form}` : [],
+    ),
+    ...["edit", "receive", "count"].flatMap((job) =>
+      offers("job", job) ? `${commandOf(job)} is the parameter job=${job}` : [],
+    ),
+  ];
+  const byHttp = translations.length > 0 ? ` By HTTP, ${translations.join(", and ")}.` : "";
+  const message = `Nothing was imported. ${where}${words.message}${byHttp}${more}`;
+  return problem(fileRefusedError, message, { problemCount, problems: problems.map(showProblem) });
+}

@@ -1,0 +1,147 @@
+/** The query parameters of imports, and the job that they amount to. */
+import type { SimilarRowMode } from "../../../features/imports/operation.ts";
+import { type importSettings, similarRowModes } from "../../../features/imports/operation.ts";
+import { text } from "../../../market/values/field-codecs.ts";
+import { anyText, newText, oneOfWords } from "../../http/schemas/fields.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { field, Invalid, invalid } from "../../http/schemas/reader.ts";
+import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
+import type { Answers, Job } from "../../imports/findings/job.ts";
+import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";
+import { withOnlyDeliveryColumns } from "../../imports/interpret/columns/delivery-columns.ts";
+import {
+  columnOptionName,
+  parseUserColumnMapping,
+} from "../../imports/interpret/columns/user-column-mapping.ts";
+
+const questionIdPattern =
+  /^(?:hidden(?:-columns|-sheet)?|quantity|units?|job|item|variant|skus|rows(?:-\d+)?)$/;
+
+/** The parameters with which any import, also of a tracking table, is asked questions and answers them. */
+export const questionParameters = {
+  ask: parameter(
+    "If true, Bazaar also asks the questions that docs/reference/findings.md marks with `may ask`. Otherwise they are warnings. An import of items must also send `job`.",
+    queryBoolean,
+  ),
+  answer: repeatedParameter(
+    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `quantity=Ship Qty`. You can repeat this parameter. An import of items must also send `job`.",
+    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) =>
+      parseAnswers(values as string[]),
+    ),
+  ),
+};
+
+function parseAnswers(given: readonly string[]): Answers | Invalid {
+  const answers = new Map<string, string>();
+  for (const answer of given) {
+    const [, id = "", value] = /^([^=]*)=(.+)$/s.exec(answer) ?? [];
+    if (value === undefined || !questionIdPattern.test(id))
+      return invalid(
+        `must be one of a question's choices, such as "quantity=Ship Qty"; got ${quoteCellText(answer)}`,
+      );
+    if ((answers.get(id) ?? value) !== value)
+      return invalid(`has two values for "${id}", and needs only one`);
+    answers.set(id, value);
+  }
+  return answers;
+}
+
+const textList = field({ type: "array", items: { type: "string" } }, (values) => values as string[]);
+
+export const importOptions = {
+  job: parameter(
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. A file can be ambiguous, for example if either of two columns could be the quantity. If you send `job`, Bazaar refuses such a file, and lists `choices` for the parameter `answer`. Without `job`, it only warns.",
+    oneOfWords("edit", "receive", "count"),
+  ),
+  ...questionParameters,
+  dryRun: parameter(
+    "If true, nothing is imported. The reply says what would change, and lists every problem.",
+    queryBoolean,
+  ),
+  setStock: parameter(
+    "If true, the file's quantities replace the stock of existing items, as after counting the shelves.",
+    queryBoolean,
+  ),
+  delivery: parameter(
+    "The file is a delivery with this name: its quantities are added to the stock. A second import under the same name adds nothing.",
+    newText,
+  ),
+  skipUnknown: parameter(
+    "If true, rows that match no existing item are skipped and listed, instead of being added as new items.",
+    queryBoolean,
+  ),
+  similar: parameter(
+    "What to do if a row's title nearly matches an existing item's, for example because you corrected a typo. `same` updates the existing item, `new` adds a new item, `warn` adds a new item with a warning, and `ask` refuses the file. The default is `ask` if you send `job`, or if the market runs with `--import-similar ask`. Otherwise it is `warn`.",
+    oneOfWords(...similarRowModes),
+  ),
+  decimal: parameter(
+    "Whether the file writes `12,50` or `12.50`. Send this if Bazaar cannot tell from the file.",
+    oneOfWords("comma", "point"),
+  ),
+  column: repeatedParameter(
+    "Says which column of the file has the name, sku, price, quantity and so on. For example, `price=Regular price` reads prices from the column headed `Regular price`, and `price=` says that the file has no such column. Repeat this parameter for each column.",
+    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
+      const columns = parseUserColumnMapping(values as string[]);
+      return typeof columns === "string" ? new Invalid(() => columns) : columns;
+    }),
+  ),
+  location: parameter("The location for rows that do not name one. Default: `default`.", text),
+  newLocation: repeatedParameter(
+    "If a file lists your items at a location where they were not stocked before, Bazaar may ask whether that is an existing location under another name. Send the location's name here to confirm that it is a different place. A count (`job=count`) cannot add locations, so in a count the location must exist already.",
+    textList,
+  ),
+  sameLocation: repeatedParameter(
+    "Use this if the file has another name for one of your locations. For example, `Warehouse North=north` makes Bazaar read the file's `Warehouse North` as your existing location `north`.",
+    textList,
+  ),
+  requireLocation: parameter(
+    "If a stock count names no location, it replaces only the stock at `default`, so units at other locations could be counted twice. If this parameter is true, Bazaar refuses such a count of an item that is stocked only at other locations. It also refuses to change the stock at `default` of an item that has units elsewhere too. For example, with 3 mugs at `default` and 5 at `north`, it refuses a count of 8, which would leave you with 13. Bazaar skips this second check if the file has a column for locations, or is a shop platform's inventory export.",
+    queryBoolean,
+  ),
+  refuseSurplus: parameter(
+    "If true, Bazaar refuses a stock count that would leave an item with more units than you counted. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations on top of that. This check is always on if you send `job`, or if the market runs with `--import-surplus ask`.",
+    queryBoolean,
+  ),
+  sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
+  note: parameter("Your reason for the change. The change feed shows this note.", text),
+  encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
+};
+
+export type ImportOptions = ValuesOf<typeof importOptions>;
+
+/** Returns an error message if the other parameters contradict the job. */
+export function jobProblem({ job, answer, setStock, delivery, column }: ImportOptions): string | undefined {
+  if (job === undefined) return answer && "answer needs a job: add job=edit, job=receive or job=count";
+  if (setStock) return "setStock cannot be combined with job: to replace the stock, use job=count alone";
+  if (job === "receive" && delivery === undefined)
+    return "job=receive needs delivery=NAME, such as the note's number, so that a repetition adds nothing";
+  if (job !== "receive" && delivery !== undefined)
+    return `delivery cannot be combined with job=${job}: to add the units to the stock, use job=receive`;
+  if (job === "edit" || column === undefined) return undefined;
+  const read = withOnlyDeliveryColumns(column);
+  const [unread] = [...column].find(([name, heading]) => read.get(name) !== heading) ?? [];
+  return (
+    unread &&
+    `column names the ${columnOptionName(unread)}, but a delivery or count changes only stock: leave it out`
+  );
+}
+
+/** Combines the parameters and the market's settings into the job, and the way in which it treats similar titles. */
+export function jobOf(
+  options: ImportOptions,
+  settings: Partial<Record<keyof typeof importSettings, "warn" | "ask" | undefined>>,
+): { readonly job: Job; readonly similar: SimilarRowMode } {
+  const isNamed = options.job !== undefined;
+  const kind =
+    options.job ?? (options.delivery !== undefined ? "receive" : options.setStock ? "count" : "edit");
+  const similar = options.similar ?? (isNamed ? "ask" : (settings.importSimilar ?? "warn"));
+  const asks = {
+    "similar-title": similar === "ask" || similar === "same",
+    "renamed-location": isNamed || settings.importLocations === "ask",
+    "count-surplus": isNamed || settings.importSurplus === "ask" || options.refuseSurplus === true,
+  };
+  return {
+    job: { kind, isNamed, asks, asksAll: options.ask === true, answers: options.answer ?? new Map() },
+    similar,
+  };
+}
