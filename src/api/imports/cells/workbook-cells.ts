@@ -17,14 +17,16 @@ export const uncomputedFormula = "#FORMULA!";
 const significantDigits = 15;
 
 /** Converts a number, as the workbook's XML stores it, to the text of a CSV cell. */
-export function numberCell(stored: string, currency = ""): string {
+export function numberCell(stored: string, currency = "", hasTwoDecimals = false): string {
   if (currency === "" && /^\d{1,15}$/.test(stored)) return stored;
   const number = Number(Number(stored).toPrecision(significantDigits));
   if (!Number.isFinite(number)) return stored;
   // A number with more than 15 digits, such as a long barcode, has lost digits. Writing it with an exponent lets the
   // import detect that.
   if (Math.abs(number) >= 10 ** significantDigits) return number.toExponential().toUpperCase();
-  return currency === "" && Number.isInteger(number) ? String(number) : `${number}${numberMarker}${currency}`;
+  if (currency === "" && Number.isInteger(number)) return String(number);
+  // The last zero may belong to a code, such as 101.10. No digit is rounded away, because the number may be a price.
+  return `${hasTwoDecimals ? String(number).replace(/\.\d$/, "$&0") : number}${numberMarker}${currency}`;
 }
 
 export const scientificCell = (stored: string): string =>

@@ -43,8 +43,9 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
     throw new WorkbookRefusal(
       `The workbook is too complex: its .xlsx file contains more than ${parts} internal files. Copy the sheet that you need into a new workbook.`,
     );
+  // The names of parts are compared without regard to case (ECMA-376, part 2), and some writers rely on that.
   const entries = new Map<string, Entry>();
-  for await (const entry of archive.eachEntry()) entries.set(entry.fileName, entry);
+  for await (const entry of archive.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
   const checked = (size: number): number => {
     if (size <= unpackedBytes) return size;
     throw new WorkbookRefusal(
@@ -53,7 +54,7 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
   };
   let total = 0;
   const admit: WorkbookArchive["admit"] = async (paths) => {
-    const found = paths.flatMap((path) => entries.get(path) ?? []);
+    const found = paths.flatMap((path) => entries.get(path.toLowerCase()) ?? []);
     checked(found.reduce((sum, entry) => sum + entry.uncompressedSize, total));
     // The sizes in the zip directory may be false, so the unpacked bytes are counted too.
     for (const entry of found)
@@ -61,7 +62,7 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
         total = checked(total + chunk.length);
   };
   const read: WorkbookArchive["read"] = async (path, visitor) => {
-    const entry = entries.get(path);
+    const entry = entries.get(path.toLowerCase());
     if (entry === undefined) return false;
     let [size, sizeAtTag] = [0, 0];
     const parser = new Parser();

@@ -7,9 +7,14 @@ import { type CellFormat, parseCellFormat } from "./cell-format.ts";
 import { type WorkbookArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
+export interface SheetTab {
+  readonly name: string;
+  readonly isHidden: boolean;
+}
+
 export interface WorkbookContents {
-  /** The sheets' names, keyed by their paths in the archive. */
-  readonly sheets: ReadonlyMap<string, string>;
+  /** The sheets, keyed by their paths in the archive. */
+  readonly sheets: ReadonlyMap<string, SheetTab>;
   readonly strings: readonly string[];
   readonly formats: readonly CellFormat[];
   readonly countsFrom1904: boolean;
@@ -44,7 +49,7 @@ export function elementValueVisitor(element: string, take: (value: string) => vo
   };
 }
 
-const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
+export const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
 
 export async function readWorkbookContents({ admit, read }: WorkbookArchive): Promise<WorkbookContents> {
   const [relationsPath, workbookPath] = ["xl/_rels/workbook.xml.rels", "xl/workbook.xml"];
@@ -59,14 +64,15 @@ export async function readWorkbookContents({ admit, read }: WorkbookArchive): Pr
       else pathsByType.set(type, path);
     },
   });
-  const sheets = new Map<string, string>();
+  const sheets = new Map<string, SheetTab>();
   let [countsFrom1904, needsCalculation] = [false, false];
   const isWorkbook = await read(workbookPath, {
     open(name, attribute) {
       if (name === "workbookPr") countsFrom1904 ||= isTrue(attribute("date1904"));
       if (name === "calcPr") needsCalculation = isTrue(attribute("fullCalcOnLoad"));
       const path = name === "sheet" ? pathsById.get(attribute("id")) : undefined;
-      if (path !== undefined) sheets.set(path, attribute("name") ?? "");
+      const isHidden = (attribute("state") ?? "visible") !== "visible";
+      if (path !== undefined) sheets.set(path, { name: attribute("name") ?? "", isHidden });
     },
   });
   if (!isWorkbook)

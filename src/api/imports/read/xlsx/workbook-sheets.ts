@@ -9,16 +9,24 @@ import {
   uncomputedFormula,
 } from "../../cells/workbook-cells.ts";
 import { type FileProblem, saveAsCsvAdvice } from "../../findings/file-problem.ts";
+import { formatCode } from "./cell-format.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
-import { elementValueVisitor, readWorkbookContents, type WorkbookContents } from "./workbook-contents.ts";
+import {
+  elementValueVisitor,
+  isTrue,
+  readWorkbookContents,
+  type SheetTab,
+  type WorkbookContents,
+} from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
-export interface SheetText {
-  readonly name: string;
+export interface SheetText extends SheetTab {
   /** The sheet's text in UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** The rows with content that a filter or the user has hidden. The thread's heap limit bounds their number. */
   readonly hiddenLines: ReadonlySet<number>;
+  /** The hidden columns with content, as indexes from 0. */
+  readonly hiddenColumns: ReadonlySet<number>;
 }
 
 export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
@@ -27,11 +35,11 @@ export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetT
     const contents = await readWorkbookContents(archive);
     const writer = new SheetWriter();
     const sheets: SheetText[] = [];
-    for (const [path, name] of contents.sheets) {
-      const hiddenLines = new Set<number>();
-      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hiddenLines))))
+    for (const [path, tab] of contents.sheets) {
+      const hidden = { hiddenLines: new Set<number>(), hiddenColumns: new Set<number>() };
+      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hidden))))
         throw new Error(`${path} is missing`);
-      sheets.push({ name, bytes: writer.endSheet(), hiddenLines });
+      sheets.push({ ...tab, bytes: writer.endSheet(), ...hidden });
     }
     return sheets;
   } catch (error) {
@@ -50,15 +58,17 @@ interface StoredCell {
 function sheetCellVisitor(
   contents: WorkbookContents,
   writer: SheetWriter,
-  hiddenLines: Set<number>,
+  { hiddenLines, hiddenColumns }: Record<"hiddenLines" | "hiddenColumns", Set<number>>,
 ): XmlVisitor {
   let [row, column] = [0, 0];
-  let isHidden = false;
+  let isRowHidden = false;
+  const isColumnHidden = new Uint8Array(workbookLimits.columns);
   let cell: StoredCell = { type: "n", style: 0, isFormula: false };
   const values = elementValueVisitor("c", (value) => {
     const text = cellText(value.trim(), cell, contents).trim();
     writer.write(row, column, text);
-    if (isHidden && text !== "") hiddenLines.add(row);
+    if (isRowHidden && text !== "") hiddenLines.add(row);
+    if (isColumnHidden[column - 1] && text !== "") hiddenColumns.add(column - 1);
   });
   return {
     ...values,
@@ -66,8 +76,10 @@ function sheetCellVisitor(
       values.open(name, attribute);
       if (name === "row") {
         [row, column] = [Number(attribute("r") ?? row + 1), 0];
-        isHidden = ["1", "true"].includes(attribute("hidden") ?? "");
+        isRowHidden = isTrue(attribute("hidden")) || Number(attribute("ht")) === 0;
       }
+      if (name === "col" && (isTrue(attribute("hidden")) || Number(attribute("width")) === 0))
+        isColumnHidden.fill(1, Number(attribute("min")) - 1, Number(attribute("max")));
       if (name === "f") cell.isFormula = true;
       if (name !== "c") return;
       const [, letters = "", digits = row] = /^([A-Z]+)(\d+)$/.exec(attribute("r") ?? "") ?? [];
@@ -88,13 +100,15 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
   if (type === "e" && !isErrorValue(value)) return "#VALUE!";
   if (type !== "n") return value;
-  const { isDate, isScientific, digits = 0, currency } = contents.formats[style] ?? {};
+  const { isDate, isScientific, codeTexts, hasTwoDecimals, currency } = contents.formats[style] ?? {};
   if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
+  // Writers spell one number in several ways: Google Sheets stores 424 as `424.0`.
+  const number = numberCell(value, currency, hasTwoDecimals);
   // Excel turns a sku such as `12E3` into the number 12000, and only the cell's scientific format reveals that. Mark
   // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
   // kept their digits.
-  if (isScientific && /^\d{1,6}0+$/.test(value)) return scientificCell(value);
-  return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
+  if (isScientific && /^\d{1,6}0+$/.test(number)) return scientificCell(value);
+  return codeTexts && /^\d+$/.test(number) ? formatCode(number, codeTexts) : number;
 }
 
 class SheetWriter {

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { zipSync } from "fflate";
+import { unzipSync, zipSync } from "fflate";
 import { openItemFile } from "../../interpret/item-file.ts";
 import { collectRows, summarizeFile } from "../../interpret/read-file.test-support.ts";
-import { parseCellFormat } from "./cell-format.ts";
+import { formatCode, parseCellFormat } from "./cell-format.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
+
+const nothingHidden = { isHidden: false, hiddenLines: new Set(), hiddenColumns: new Set() };
 
 test("reading a workbook keeps the digits of skus, removes floating-point noise from numbers, and reports errors by row", async () => {
   const items = sheetXml([
@@ -168,7 +170,7 @@ test("a string that several cells of a workbook share counts towards the text si
       buildWorkbook({ Items: sheetXml(Array.from({ length }, () => [['t="s"', "0"]])) }, "", strings),
     );
   assert.deepEqual(await read(10), [
-    { name: "Items", hiddenLines: new Set(), bytes: Buffer.from("Tea 🍵!\n".repeat(10)) },
+    { name: "Items", ...nothingHidden, bytes: Buffer.from("Tea 🍵!\n".repeat(10)) },
   ]);
   assert.match(JSON.stringify(await read(11)), /MiB of text/);
 });
@@ -190,6 +192,59 @@ test("the XLSX reader does not mistake a blank cell or a formula that was never 
   );
   const file = buildWorkbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
   assert.deepEqual(await readSheetTexts(file), [
-    { name: "🍵", hiddenLines: new Set(), bytes: Buffer.from(",,#FORMULA!\n") },
+    { name: "🍵", ...nothingHidden, bytes: Buffer.from(",,#FORMULA!\n") },
+  ]);
+});
+
+test("a code is read as its format shows it, however the writer spells the number", async () => {
+  const padded = ["424", "424.0", "4.24E2", "1.234567E6"].map((stored) => ['s="1"', stored] as const);
+  assert.equal(await sheetToCsv(sheetXml([padded])), "00424,00424,00424,1234567\n");
+  const others = sheetXml([
+    [
+      ['s="4"', "12000.0"],
+      ['s="5"', "101.1"],
+      ['s="5"', "1.234"],
+      ['s="5"', "7.0"],
+    ],
+  ]);
+  assert.equal((await sheetToCsv(others)).replaceAll("\uffff", ""), "1.2E+4,101.10,1.234,7\n");
+  const shown = (code: string): string => formatCode("424", parseCellFormat(164, code).codeTexts ?? ["", ""]);
+  const codes = {
+    "00000;@": "00424",
+    "[$-409]0000_)": "0424",
+    "00\\-000": "00-424",
+    '"A0-"0': "A0-424",
+    '"PEN-"000': "PEN-424",
+    '0000"/B"': "0424/B",
+  };
+  for (const [code, text] of Object.entries(codes)) assert.equal(shown(code), text, code);
+  for (const amount of ['0000" pcs"', '"x"0', "#,##0", "0.000", "[$€-407]0000", "[<99]0000;0", "General"])
+    assert.equal(shown(amount), "424", amount);
+});
+
+test("the reader reports hidden sheets, and the hidden rows and columns that have content", async () => {
+  const columns =
+    '<col min="1" max="1" hidden="false" width="9"/><col min="2" max="2" width="0"/><col min="4" max="16384" hidden="1"/>';
+  const Items = sheetXml([["a", "b", "c", "d", "e"], ["f"], ["g"], ["h"], [""]])
+    .replace("<sheetData>", `<cols>${columns}</cols>$&`)
+    .replace(/<row r="[25]"/g, '$& hidden="true"')
+    .replace('<row r="3"', '$& ht="0" customHeight="1"');
+  const states = { Items: "visible", Old: "hidden", Lists: "veryHidden" };
+  const sheets = await readSheetTexts(
+    buildWorkbook({ Items, Old: sheetXml([]), Lists: sheetXml([]) }, "", "", states),
+  );
+  assert.ok(!("problem" in sheets));
+  assert.deepEqual(
+    sheets.map(({ isHidden }) => isHidden),
+    [false, true, true],
+  );
+  assert.deepEqual([sheets[0]?.hiddenLines, sheets[0]?.hiddenColumns], [new Set([2, 3]), new Set([1, 3, 4])]);
+});
+
+test("a part of a workbook is found whatever the case of its name", async () => {
+  const parts = unzipSync(buildWorkbook({ Items: sheetXml([[['t="s"', "0"]]]) }, "", "<si><t>Tea</t></si>"));
+  const renamed = Object.entries(parts).map(([name, bytes]) => [name.replace("shared", "Shared"), bytes]);
+  assert.deepEqual(await readSheetTexts(zipSync(Object.fromEntries(renamed))), [
+    { name: "Items", ...nothingHidden, bytes: Buffer.from("Tea\n") },
   ]);
 });
