@@ -2,6 +2,8 @@
 
 import { writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
+import type { JobKind } from "../findings/finding-codes.ts";
+import type { Job } from "../findings/job.ts";
 import { yieldPoint } from "../read/data-records.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
@@ -15,7 +17,11 @@ export interface FileSummary {
 }
 
 /** A job that the request only implies, or one that it names if there are `answers`. */
-export const testJob = (kind: JobKind = "edit", answers?: Record<string, string>): Job => ({ kind, isNamed: answers !== undefined, answers: new Map(Object.entries(answers ?? {})) });
+export const testJob = (kind: JobKind = "edit", answers?: Record<string, string>): Job => ({
+  kind,
+  isNamed: answers !== undefined,
+  answers: new Map(Object.entries(answers ?? {})),
+});
 
 export const collectRows = (file: ItemFile): FileRow[] =>
   [...file.rows()].filter((row) => row !== yieldPoint);
@@ -56,5 +62,10 @@ export async function summarizeFile(
   if (opened instanceof Finding) return { rows: formatRow(opened), warnings: [] };
   const rows = collectRows(opened).flatMap(formatRow);
   const notes = opened.notes.warnings().map(({ details, words }) => `${details.line}: ${words.message}`);
-  return { format: opened.shop?.name, sheet: opened.table.sheet?.name, rows, warnings: [...opened.doubts.map(({ words }) => words.message), ...notes] };
+  return {
+    format: opened.shop?.name,
+    sheet: opened.table.sheet?.name,
+    rows,
+    warnings: [...opened.doubts.map(({ words }) => words.message), ...notes],
+  };
 }

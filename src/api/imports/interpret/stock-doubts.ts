@@ -1,36 +1,16 @@
-/**
- * The doubts about what a file means for the stock. Each is found in one place: a job asks it as a question, and an
- * import without a job reports it as a warning.
- */
-import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { parseExportedCell } from "./columns/exported-item.ts";
-import { readInteger } from "../cells/numbers.ts";
-import { dataRecords } from "../read/data-records.ts";
-import { visitRecords } from "../read/data-records.ts";
+/** The questions about what a file means for the stock. Each also says what the import does if it is not asked. */
+
 import { defaultLocation } from "../../../market/items/item-stock.ts";
-import { readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
-import { useJob } from "../findings/remedies.ts";
-import { namesDocument } from "./columns/stock-headings.ts";
-import { saysCounted } from "./columns/stock-headings.ts";
-import { saysDelivered } from "./columns/stock-headings.ts";
-import { isPriceHeading } from "./columns/stock-headings.ts";
-import { isLineAmountHeading } from "./columns/stock-headings.ts";
-import { isExport } from "./table-header.ts";
-import { saysStock } from "./columns/stock-headings.ts";
-import { finding } from "../findings/finding.ts";
-import { repairAdvice } from "../read/hidden-parts.ts";
-import { phrase } from "../findings/finding.ts";
-import { formatUnits } from "../read/hidden-parts.ts";
-import { candidatesMax } from "./quantity-candidates.ts";
-import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
-import type { TableHeader } from "./table-header.ts";
-import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
-import { Finding } from "../findings/finding.ts";
-import type { QuantityCandidate } from "./quantity-candidates.ts";
-import type { FoundTable } from "../read/found-table.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
+import { readInteger } from "../cells/numbers.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
-import { listHeadings } from "./columns/column-choice.ts";
-import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
+import { useJob } from "../findings/remedies.ts";
+import { dataRecords, visitRecords } from "../read/data-records.ts";
+import type { FoundTable } from "../read/found-table.ts";
+import { formatUnits, hiddenRowsQuestion, repairAdvice } from "../read/hidden-parts.ts";
+import { parseExportedCell } from "./columns/exported-item.ts";
+import { inferQuantityMeaning, readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
 import {
   isLineAmountHeading,
   isPriceHeading,
@@ -39,8 +19,10 @@ import {
   saysDelivered,
   saysStock,
 } from "./columns/stock-headings.ts";
-import { candidatesMax, type QuantityCandidate } from "./quantity-candidates.ts";
-import { isExport, type StockJob, type TableHeader } from "./table-header.ts";
+import type { QuantityCandidate } from "./quantity-candidates.ts";
+import { candidatesMax } from "./quantity-candidates.ts";
+import type { TableHeader } from "./table-header.ts";
+import { isExport } from "./table-header.ts";
 
 type StockJob = "receive" | "count";
 

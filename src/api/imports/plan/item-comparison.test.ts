@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { Finding } from "../findings/finding.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { testJob } from "../interpret/read-file.test-support.ts";
 import { CandidateItemIndex } from "../match/source-lookup.ts";
 import { compareRow, type RowComparison } from "./item-comparison.ts";
 
@@ -28,7 +30,9 @@ function compareWithMarket(
   setStock = false,
 ): RowComparison {
   const columns = new Set(["name", "sku", "title"]);
-  return compareRow(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), { job: testJob(setStock ? "count" : "edit"), market,
+  return compareRow(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), {
+    job: testJob(setStock ? "count" : "edit"),
+    market,
     maxStock: 100,
     decimals: 2,
     columns,

@@ -1,30 +1,12 @@
-/**
- * Detects a location that may have been renamed in the system that wrote the file. The import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
-import { emptyingAdvice } from "../match/import-locations.ts";
-import { useNewLocation } from "../findings/remedies.ts";
-import { finding } from "../findings/finding.ts";
-import { unworded } from "../findings/remedies.ts";
-import { useSameLocation } from "../findings/remedies.ts";
-import { nameLocation } from "../findings/remedies.ts";
-import { phrase } from "../findings/finding.ts";
-import { Finding } from "../findings/finding.ts";
-import { stockAt } from "../../../market/items/item-stock.ts";
-import { onHand } from "../../../market/items/item-stock.ts";
-import { stockByLocation } from "../../../market/items/item-stock.ts";
-import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { nameLocation, unworded, useNewLocation, useSameLocation } from "../findings/remedies.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { rowQuantities } from "../interpret/columns/item-row.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import { emptyingAdvice } from "../match/import-locations.ts";
 import type { StockChange } from "./stock-comparison.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import type { ItemFile } from "../interpret/item-file.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
-import { listHeadings } from "../interpret/columns/column-choice.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import type { ItemFile } from "../interpret/item-file.ts";
-import { rowQuantities, type StockChange } from "./stock-comparison.ts";
-
-
 
 /** The stock that an item has after the import, at the locations in question. */
 type Total = { readonly line: number; readonly item: string; readonly after: number };

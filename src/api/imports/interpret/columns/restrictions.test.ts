@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../item-file.ts";
-import { collectRows, summarizeFile } from "../read-file.test-support.ts";
+import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
