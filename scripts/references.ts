@@ -8,6 +8,7 @@ import { writeFileSync } from "node:fs";
 import { apiPages } from "./references/api-pages.ts";
 import { clientPage } from "./references/client-page.ts";
 import { commandsPage } from "./references/commands-page.ts";
+import { findingsPage } from "./references/findings-page.ts";
 import { limitsPage } from "./references/limits-page.ts";
 import { metricsPage } from "./references/metrics-page.ts";
 import { publishedRoutesPage } from "./references/published-routes-page.ts";
@@ -23,6 +24,7 @@ export function generateReferences(): ReadonlyMap<string, string> {
     ...apiPages(),
     "client.md": clientPage(),
     "commands.md": commandsPage(),
+    "findings.md": findingsPage(),
     "limits.md": limitsPage(),
     "metrics.md": metricsPage(),
     "published-routes.md": publishedRoutesPage(),

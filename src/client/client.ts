@@ -297,8 +297,11 @@ export class BazaarClient {
   /**
    * Record the parcels listed in a spreadsheet (docs/shipping.md). Importing the same file again changes nothing. See `POST /to-ship/import`.
    */
-  async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
-    return await importParcels(this.#api, file, dryRun);
+  async importParcels(
+    file: string | Uint8Array,
+    options: T.ParcelImportOptions = {},
+  ): Promise<O.ParcelImportResult> {
+    return await importParcels(this.#api, file, options);
   }
 
   /**

@@ -9,7 +9,7 @@ import type { ParcelImportResult } from "./order-types.ts";
 import { parseImport } from "./parse.ts";
 import { parseImportedParcels } from "./parsers.generated.ts";
 import type { Requester } from "./requester.ts";
-import type { ImportOptions, ImportResult } from "./types.ts";
+import type { ImportOptions, ImportResult, ParcelImportOptions } from "./types.ts";
 
 /** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
 const uploadExtraTimeMs = 120_000;
@@ -40,9 +40,11 @@ export async function importItems(
 export async function importParcels(
   api: Requester,
   file: string | Uint8Array,
-  dryRun: boolean,
+  { dryRun = false, ask, answers = [] }: ParcelImportOptions,
 ): Promise<ParcelImportResult> {
-  return await upload(api, `/to-ship/import?dryRun=${dryRun}`, file, dryRun, parseImportedParcels);
+  const query = new URLSearchParams({ dryRun: `${dryRun}`, ...(ask && { ask: "true" }) });
+  for (const answer of answers) query.append("answer", answer);
+  return await upload(api, `/to-ship/import?${query}`, file, dryRun, parseImportedParcels);
 }
 
 async function upload<Summary>(

@@ -399,6 +399,8 @@ export interface ImportOptions {
   readonly dryRun?: boolean;
   /** With `edit`, a doubt about the file is a problem with `choices`. Without a job, it is a warning. */
   readonly job?: "edit";
+  /** Also ask the questions that are otherwise only warnings (docs/reference/findings.md). This needs a job. */
+  readonly ask?: boolean;
   /** For each problem that has `choices`, the `answer` of one of them, such as `quantity=Ship Qty`. */
   readonly answers?: readonly string[];
   /** If set, the file's quantities replace the stock of existing items. This only warns where `countStock` asks. */
@@ -436,18 +438,26 @@ export interface ImportOptions {
   readonly note?: string;
 }
 
+/** How a tracking table is imported. */
+export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers">;
+
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;
+
+/** The fields of a problem or warning that Bazaar 0.9 and earlier do not send. */
+type FindingData = "code" | "text" | "facts" | "remedies";
 
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
     Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations" | "delivery">,
-    Partial<Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations">> {
+    Partial<
+      Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations" | "preview" | "previewCount">
+    > {
   /** The problems that a dry run found. A real import refuses a file with problems. */
-  readonly problems: readonly ParsedReply<Api["FileProblem"], "choices">[];
+  readonly problems: readonly ParsedReply<Api["FileProblem"], "choices" | "headings" | FindingData>[];
   /** Up to 100 warnings about rows that are imported but may be mistakes, such as new items without stock. */
-  readonly warnings: readonly ParsedReply<Api["FileWarning"]>[];
+  readonly warnings: readonly ParsedReply<Api["FileWarning"], FindingData>[];
 }
 
 export type ImportResult = ((Imported & { readonly kind: "imported" }) | Refused) & Concluded;

@@ -245,11 +245,14 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
     { name: "Cup", title: "two lines" },
     { name: "Mug", title: `${"😀".repeat(127)}…` },
   ]);
-  assert.deepEqual(opened.notes.warnings(), [
-    { line: 2, warning: "Line breaks and tabs in the name are read as spaces." },
-    { line: 2, warning: "The title is too long, and is shortened. Also in line 6." },
-    { line: 4, warning: "Line breaks and tabs in the title are read as spaces." },
-  ]);
+  assert.deepEqual(
+    opened.notes.warnings().map(({ details, words }) => ({ line: details.line, warning: words.message })),
+    [
+      { line: 2, warning: "Line breaks and tabs in the name are read as spaces." },
+      { line: 2, warning: "The title is too long, and is shortened. Also in line 6." },
+      { line: 4, warning: "Line breaks and tabs in the title are read as spaces." },
+    ],
+  );
   assert.match(await firstProblem(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 

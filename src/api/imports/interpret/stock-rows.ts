@@ -53,11 +53,12 @@ export function createRowLabeler(
     const text = (i: number): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(bins.map(text).join(" ")).trim();
     const binLocation = text(columns.get("location") ?? -1) || location;
+    const unit = units.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
     // A shop's titles name products, and not their variants.
     const filled = header.shop ? [] : names.filter((i) => cells[i]);
     return {
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
-      unit: units.map(text).find((unit) => !isSingleUnit(unit) && !saysPacks(unit)),
+      ...(unit && { unit }),
       labels: filled.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
     };
   };

@@ -108,12 +108,10 @@ export class CountTally {
       committed: rows.flatMap(({ committed = [] }) => committed),
       notStockedAt: rows.flatMap(({ notStockedAt = [] }) => notStockedAt),
     };
-    const compared = compareStocks(row, item, {
-      ...options,
-
-      // The user has said that the shelf was counted, even if the numbers were typed into an export.
-      meaningAt: (location) => (options.meaningAt?.(location) === "available" ? "available" : "onHand"),
-    });
+    // The user has said that the shelf was counted, even if the numbers were typed into an export.
+    const meaningAt = (location: string) =>
+      options.meaningAt?.(location) === "available" ? "available" : "onHand";
+    const compared = compareStocks(row, item, { ...options, meaningAt }, true);
     if (compared instanceof Finding) return compared.at(line);
     const { change: edit, ...remarks } = compared;
     const kind = Object.keys(edit).length > 0 ? "changed" : "unchanged";

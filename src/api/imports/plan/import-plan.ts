@@ -1,5 +1,6 @@
 /** Plans an import by comparing the file with the market's items, batch by batch. */
 
+import { setImmediate } from "node:timers/promises";
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemId } from "../../../lib/units.ts";

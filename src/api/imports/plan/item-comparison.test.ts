@@ -105,7 +105,7 @@ test("an import refuses a row whose `availableFrom` is after its `availableUntil
   assert.ok(exported);
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ exported, terms }), stored)), {});
   const moved = exportedRow({ exported, terms, name: "Quark", sku: "Q" });
-  assert.equal(compareWithMarket(moved, {}, "elsewhere").kind, "added");
+  assert.equal(editOrProblem(compareWithMarket(moved, {}, "elsewhere")), "added");
   const later = { ...terms, availableFrom: "2027-03-03 09:00z" };
   assert.match(
     String(editOrProblem(compareWithMarket(exportedRow({ exported, terms: later }), stored))),
@@ -227,5 +227,8 @@ test("importing another market's export updates an existing item's price, but no
       priceMinor: 1,
     },
   );
-  assert.equal(compareWithMarket(exportedRow({ name: "Quark", sku: "Q" }), {}, "elsewhere").kind, "added");
+  assert.equal(
+    editOrProblem(compareWithMarket(exportedRow({ name: "Quark", sku: "Q" }), {}, "elsewhere")),
+    "added",
+  );
 });

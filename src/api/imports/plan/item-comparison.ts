@@ -254,7 +254,7 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   return { kind: "added", item, links };
 }
 
-const corruptedSkuProblem = (sku: string): string => corruptedTextProblem("sku", sku, "number");
+const corruptedSkuProblem = (sku: string): Finding => corruptedTextProblem("sku", sku, "number");
 
 const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): Finding =>
   finding(

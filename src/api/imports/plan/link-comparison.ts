@@ -11,7 +11,6 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
 import { byInterface } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import { findColumnByName } from "../interpret/columns/heading-meaning.ts";
@@ -99,7 +98,9 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | Finding {
   }));
   for (const { name, value } of options) {
     if (name === "" || value === "")
-      return `The option ${quoteCellText(name + value)} needs a name and a value, as in "size=42; color=red".`;
+      return finding(
+        "invalid-link",
+      )`The option ${{ option: name + value }} needs a name and a value, as in "size=42; color=red".`;
     const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
     if (wrong !== undefined)
       return finding("invalid-link")`The option ${{ value: `${name}=${value}` }} ${wrong}.`;

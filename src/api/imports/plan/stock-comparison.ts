@@ -14,6 +14,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Phrase } from "../findings/finding.ts";
 import { Finding, finding, phrase } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
+import { isEditWithCount } from "../findings/job.ts";
 import { nameLocation, useJob, without } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
@@ -22,7 +23,6 @@ import type { QuantityMeaning } from "../interpret/columns/quantity-meaning.ts";
 import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 
 export interface StockOptions {
-  /** In a count, a row's quantity replaces the stock of an existing item, unless it has a cell `as exported`. */
   readonly job: Job;
   /**
    * Returns whether the file's quantities at a location include the held and committed units. The default is `onHand`,
@@ -93,14 +93,16 @@ export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOpti
 
 /**
  * Returns how a row changes an item's stock, or a finding. The row's locations must be spelt as in the market.
+ * With `setStock`, the quantities replace the stock, unless the row has a cell `as exported`.
  */
 export function compareStocks(
   row: ItemFileRow,
   item: ItemRow,
   options: StockOptions,
+  setStock = isEditWithCount(options.job),
 ): StockComparison | Finding {
   const { maxStock, aside } = options;
-  const setStock = options.job.kind === "count";
+
   const given = rowQuantities(row);
   if (given.some(isTooLarge)) return quantityTooLarge;
   const isCount = setStock && row.exported === undefined && given.length > 0;
@@ -228,7 +230,7 @@ function replacementQuantities(
     )`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
     stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
-    note: `The stores' quantities replace the units that the item had at "default".`,
+    note: finding("stock-meaning")`The stores' quantities replace the units that the item had at "default".`,
   };
 }
 

@@ -1,5 +1,6 @@
 /** Iterates over a table's data records, which are those below its heading row. */
 
+import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";

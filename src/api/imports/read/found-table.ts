@@ -1,5 +1,6 @@
 /** Finds the table in an uploaded file, which is either the whole text file or one sheet of a workbook. */
 
+import { setImmediate } from "node:timers/promises";
 import { quoteCsvCell } from "../cells/workbook-cells.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";

@@ -7,6 +7,7 @@
  */
 
 import { isUtf8 } from "node:buffer";
+import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
 import { nameEncoding } from "../findings/remedies.ts";
 

@@ -4,6 +4,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
 import { TitleCorrectionDetector } from "../../imports/match/corrected-titles.ts";
+import type { MarketLookup } from "../../imports/match/market-lookup.ts";
 import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
   allItems,
@@ -96,11 +97,11 @@ test("if there are too many titles to check for typos, the import warns or refus
     const titles = new TitleCorrectionDetector(false, similar);
     for (let line = 1; line <= rows; line++)
       titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
-    const find: FindItems = async ({ ids }) =>
+    const find: MarketLookup["items"] = async ({ ids }) =>
       ids.filter((id) => id <= items).map((id) => ({ id, name: id < items ? `${id}` : "Kettel" }) as ItemRow);
-    return JSON.stringify(await titles.check(() => false, find, undefined));
+    return JSON.stringify(await titles.check(() => false, { items: find }));
   };
-  assert.match(await check("ask", 1, many), /"problem".*Kettle.* may be .*Kettel/);
+  assert.match(await check("ask", 1, many), /"similar-title".*Kettle.* may be .*Kettel/);
   // The back office replaces the words "say --similar new" with the name of its own control.
   assert.match(await check("ask", many, 1), /"problem".*too many to check.*say --similar new/);
   assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);

@@ -3,7 +3,16 @@
 import { present } from "../../../lib/assert.ts";
 import type { ErrorKind, Problem } from "../../http/request/problem.ts";
 import { problem } from "../../http/request/problem.ts";
-import { array, integer, namedSchema, rawJsonSchema, reply, stringEnum } from "../../http/schemas/replies.ts";
+import { describe } from "../../http/schemas/reader.ts";
+import {
+  array,
+  integer,
+  namedSchema,
+  rawJsonSchema,
+  reply,
+  string,
+  stringEnum,
+} from "../../http/schemas/replies.ts";
 import type { Finding, Phrase } from "../../imports/findings/finding.ts";
 import { commandOf, flagOf } from "../../imports/findings/remedies.ts";
 
@@ -25,6 +34,7 @@ const remedySchema = namedSchema(
   ),
 );
 
+/** These fields are optional in the schemas, because clients also read the replies of versions that lack them. */
 export const findingFields = {
   code: describe("What was found. docs/reference/findings.md lists the codes.", string),
   text: describe(
@@ -65,26 +75,23 @@ const headingsField = describe(
   array(string),
 );
 
-export const fileProblemSchema = namedSchema(
-  "FileProblem",
-  reply({ problem: string, ...findingFields }, { line: integer, headings: headingsField, choices }),
+const problemSchema = reply(
+  { problem: string },
+  { line: integer, headings: headingsField, choices, ...findingFields },
 );
+
+export const fileProblemSchema = namedSchema("FileProblem", problemSchema);
 
 export const fileWarningSchema = namedSchema(
   "FileWarning",
-  reply({ warning: string, ...findingFields }, { line: integer }),
+  reply({ warning: string }, { line: integer, ...findingFields }),
 );
 
 export const fileRefusedError: ErrorKind = {
   reason: "file-refused",
   status: 422,
   meaning: "The file cannot be imported. `problems` says why.",
-  facts: {
-    problemCount: integer,
-    problems: array(
-      reply({ problem: string, ...findingFields }, { line: integer, headings: headingsField, choices }),
-    ),
-  },
+  facts: { problemCount: integer, problems: array(problemSchema) },
 };
 
 function showData({ code, details }: Finding, { text, facts, remedies }: Phrase): object {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import type { FileProblem } from "../../imports/findings/file-problem.ts";
+import type { Choice } from "../../imports/findings/finding.ts";
 import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
 import {
   allItems,
@@ -13,6 +13,12 @@ import {
   postImport,
   setStockQuery,
 } from "./import.test-support.ts";
+
+type ShownProblem = {
+  readonly line?: number;
+  readonly problem: string;
+  readonly choices?: readonly Choice[];
+};
 
 const count = "?job=count";
 const receive = "?job=receive&delivery=A";
@@ -32,7 +38,7 @@ async function openShop(t: TestContext) {
     let path = `/stocks/import${query}`;
     const send = async () => (await world.get(path, { method: "POST", body })).body.error;
     for (const given of answers) {
-      const { problems = [] } = ((await send()) ?? {}) as { problems?: FileProblem[] };
+      const { problems = [] } = ((await send()) ?? {}) as { problems?: ShownProblem[] };
       const choices = problems.flatMap((problem) => problem.choices ?? []);
       assert.ok(
         choices.some((choice) => choice.answer === given),

@@ -1,8 +1,8 @@
 /** The query parameters of imports, and the job that they amount to. */
+
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import { type importSettings, similarRowModes } from "../../../features/imports/operation.ts";
-import { text } from "../../../market/values/field-codecs.ts";
-import { anyText, newText, oneOfWords } from "../../http/schemas/fields.ts";
+import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { field, Invalid, invalid } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";

@@ -1,5 +1,6 @@
 /** Takes an uploaded file through the stages read, interpret, match and plan. Nothing changes in the market. */
 
+import { latestRules, rulesOf } from "../../../app/schema.ts";
 import type { AddedDelivery } from "../../../features/imports/deliveries.ts";
 import { deliveriesTable } from "../../../features/imports/deliveries.ts";
 import { importSettings } from "../../../features/imports/operation.ts";

@@ -109,7 +109,7 @@ const importReply = namedSchema(
       ),
       problems: describe(
         "The parcels that could not be recorded, each with its line in the file.",
-        array(reply({ line: integer, order: integer, problem: string, ...findingFields })),
+        array(reply({ line: integer, order: integer, problem: string }, findingFields)),
       ),
       warnings: describe(
         "Warnings about contents of the imported file that Bazaar skipped or may have misread.",

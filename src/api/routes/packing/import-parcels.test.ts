@@ -93,7 +93,10 @@ test("a label program's table is read, and the reply says how", async (t) => {
     },
     ignoredColumns: ["Order ID", "Line 1", "Tracking", "Insured"],
   });
-  assert.match(JSON.stringify(problems), /^\[\{"line":4,"order":2,"problem":"The quantity is not[^}]*\}\]$/);
+  assert.match(
+    JSON.stringify(problems),
+    /^\[\{"line":4,"problem":"The quantity is not[^\]]*\],"order":2\}\]$/,
+  );
   assert.match(
     JSON.stringify(warnings),
     /Insured.*On hold.*not understood.*skipped.*Void.*skipped.*Cancelled/,

@@ -265,7 +265,7 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
     skipped: file.skipped,
     partial: results.filter(({ isPartial }) => isPartial).map(({ order }) => order),
     problems: results.flatMap(({ order, outcomes }) =>
-      outcomes.flatMap((each) => (each instanceof Finding ? { order, ...showProblem(each) } : [])),
+      outcomes.flatMap((each) => (each instanceof Finding ? { ...showProblem(each), order } : [])),
     ),
     warnings: findings.warnings.map(showWarning),
     ...file.reading,

@@ -141,7 +141,7 @@ export interface ItemFileRow extends RowIdentity {
   /** The location of the bin, which is known even if the row's count is blank. Absent for the default location. */
   readonly binLocation?: string;
   /** In a delivery or a count, the row's unit, unless it is known to mean a single piece or a pack. */
-  readonly unit?: string | undefined;
+  readonly unit?: string;
   /** In a delivery or a count, the filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }
@@ -190,7 +190,7 @@ function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | Finding 
       isDescriptive ? textCharactersMax : undefined,
     );
     if (cell === "") continue;
-    const about = (): Phrase => phrase`The ${itemColumns[column][0]} ${{ cell }}`;
+    const about = (): Phrase => phrase`The ${itemColumns[column][0]} ${{ cell: cell.slice(0, 60) }}`;
     const wrong = formulaProblem(itemColumns[column][0], cell);
     if (wrong !== undefined) return wrong;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;

@@ -92,7 +92,7 @@ test("a workbook with a cell far outside its table is refused, and so is a zip f
 
 async function sheetToCsv(sheet: string): Promise<string> {
   const sheets = await readSheetTexts(buildWorkbook({ Items: sheet }));
-  return sheets instanceof Finding ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
+  return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
 test("a workbook cell in scientific format keeps its exponent, so that an import can recognise a corrupted sku", async () => {
@@ -157,7 +157,7 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
     assert.ok(!(file instanceof Finding));
     const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
     assert.deepEqual(collectRows(file), [{ line: 2, name: "A", terms }]);
-    assert.match(file.notes.warnings()[0]?.warning ?? "", /read as UTC/);
+    assert.match(file.notes.warnings()[0]?.words.message ?? "", /read as UTC/);
   }
 });
 
