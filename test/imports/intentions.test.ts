@@ -1,0 +1,187 @@
+/**
+ * The law: whoever answers an import's questions truthfully gets the stock, prices and parcels that they meant. If the
+ * file cannot say that, a question stops them, and nothing changes. The market is seen only through HTTP.
+ */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { seededRandom } from "../../src/lib/random.ts";
+import { shopFor } from "../../src/processes/frontend/testing/shop.test-support.ts";
+import { Dice } from "../intent/table-spellings.ts";
+import { Author, type PreviewedValue, type Reply } from "./author.ts";
+import { type Attempt, drawFile, type Job, saveText, type Twist, twistJobs } from "./drawn-file.ts";
+import { type Books, type Item, openMarket, readMarket, type Shop } from "./drawn-market.ts";
+
+/** The settings that `init` writes. */
+const config = { importSimilar: "ask", importLocations: "ask", importSurplus: "ask" };
+
+interface Draw {
+  readonly shop: Shop;
+  readonly dice: Dice;
+  readonly books: Books;
+  /** Counts the draws of one test from 0. */
+  readonly round: number;
+}
+
+async function forDraws(
+  t: TestContext,
+  check: (draw: Draw) => Promise<void>,
+  hasNumericSkus?: true,
+): Promise<void> {
+  for (let round = 0; round < byDepth(1, 2, 40); round++) {
+    // Each test draws differently from one seed.
+    const seed =
+      testSeed +
+      round +
+      [...t.name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 1_000_003, 0);
+    await t.test(`draw ${round} of BAZAAR_TEST_SEED=${testSeed}`, async (t) => {
+      const [shop, dice] = [await shopFor(t, { config }), new Dice(seededRandom(seed))];
+      await check({
+        shop,
+        dice,
+        round,
+        books: await openMarket(shop, dice, hasNumericSkus ?? dice.chance(0.3)),
+      });
+    });
+  }
+}
+
+/** Asserts that a preview lists exactly the values that differ in `meant`, with the largest relative changes first. */
+function assertPreview(preview: readonly PreviewedValue[] = [], books: Books, meant: Books): void {
+  const changed = books.items.flatMap((item, i) =>
+    (["priceMinor", "onHand"] as const)
+      .filter((field) => item[field] !== meant.items[i]?.[field])
+      .map((field) => [item.name, field, item[field], meant.items[i]?.[field]].join()),
+  );
+  assert.deepEqual(
+    preview.map(({ name, field, before, after }) => [name, field, before, after].join()).sort(),
+    changed.sort(),
+  );
+  const shares = preview.map(({ before, after }) => Math.abs(after - before) / before);
+  assert.deepEqual(
+    shares,
+    shares.toSorted((a, b) => b - a),
+  );
+}
+
+/** Imports the file, and asserts the law. Returns the last preview. */
+async function carryOut({ shop, books }: Draw, attempt: Attempt): Promise<Reply> {
+  const author = new Author(shop, attempt);
+  try {
+    const reply = await author.preview();
+    assert.deepEqual(await readMarket(shop, books), books, "a preview changes nothing");
+    assert.equal(reply.problems.length > 0, attempt.isWrong === true, "exactly a wrong file is stopped");
+    if (attempt.job !== "track" && !attempt.isWrong) assertPreview(reply.preview, books, attempt.meant);
+    if (attempt.needed && !attempt.isWrong)
+      assert(author.answers.includes(attempt.needed), "nothing hidden is read unasked");
+    await author.send(false);
+    assert.deepEqual(await readMarket(shop, books), attempt.isWrong ? books : attempt.meant);
+    return reply;
+  } catch (cause) {
+    throw new Error([attempt.shown, `True: ${attempt.truths}`, ...author.log].join("\n"), { cause });
+  }
+}
+
+for (const job of ["edit", "receive", "count", "track"] as const) {
+  const twists = (Object.keys(twistJobs) as Twist[]).filter((one) =>
+    (twistJobs[one] as readonly Job[]).includes(job),
+  );
+  test(`${job}: an ordinary file does what was meant without a question`, (t) =>
+    forDraws(t, async (draw) => {
+      await carryOut(draw, drawFile(draw.dice, job, draw.books, new Set()));
+    }));
+  for (const twist of twists)
+    test(`${job}: a file with ${twist} does what was meant, or nothing`, (t) =>
+      forDraws(
+        t,
+        async (draw) => {
+          const further = twists.filter(() => draw.round > 0 && draw.dice.chance(0.25));
+          await carryOut(draw, drawFile(draw.dice, job, draw.books, new Set([twist, ...further])));
+        },
+        twist === "skus stored as numbers" || undefined,
+      ));
+}
+
+/** Downloads one of Bazaar's exports. The drawn texts have no commas, so no cell is quoted. */
+async function download({ world }: Shop, path: string): Promise<string[][]> {
+  const text = await (await fetch(world.url + path)).text();
+  return text
+    .trim()
+    .split(/\r?\n/)
+    .map((line) => line.split(","));
+}
+
+const attemptWith = (
+  dice: Dice,
+  job: Job,
+  table: string[][],
+  meant: Books,
+  truths: string[] = [],
+): Attempt => ({
+  ...{ job, meant, truths },
+  bytes: saveText(dice, table),
+  shown: table.join("\n"),
+});
+
+test("count: a number typed under `on hand` in Bazaar's export of items becomes the units on the shelf", (t) =>
+  forDraws(t, async (draw) => {
+    const { shop, dice, books } = draw;
+    const [headings = [], ...rows] = await download(shop, "/stocks?format=csv");
+    const [meant, heading] = [structuredClone(books), "on hand read-only"];
+    const item = meant.items.find(({ sku }) => sku === books.orders[0]?.sku) as Item;
+    item.onHand += dice.pick([-4, -1, 2]);
+    rows.find((row) => row.includes(item.sku))?.splice(headings.indexOf(heading), 1, `${item.onHand}`);
+    const truths = [`answer=quantity=${heading}`, "answer=job=count"];
+    await carryOut(draw, attemptWith(dice, "count", [headings, ...rows], meant, truths));
+  }));
+
+test("count: a count sheet that is partly filled in comes back without a question or warning", (t) =>
+  forDraws(t, async (draw) => {
+    const meant = structuredClone(draw.books);
+    const rows = meant.items.map((item, i) => {
+      const isCounted = i === 0 || draw.dice.chance(0.5);
+      if (isCounted) item.onHand = draw.dice.between(3, 40);
+      return [item.sku, item.name, "default", isCounted ? `${item.onHand}` : ""];
+    });
+    const table = [["sku", "name", "location", "counted"], ...rows];
+    assert.deepEqual((await carryOut(draw, attemptWith(draw.dice, "count", table, meant))).warnings, []);
+  }));
+
+test("edit: the preview of a supplier's list shows how far the selling prices would fall", (t) =>
+  forDraws(t, async ({ shop, dice, books }) => {
+    const listed = structuredClone(books);
+    for (const item of listed.items) item.priceMinor = dice.between(100, 800);
+    const rows = listed.items.map(({ sku, priceMinor }) => [
+      sku,
+      `${dice.between(1, 9)}`,
+      (priceMinor / 100).toFixed(2),
+    ]);
+    const author = new Author(shop, attemptWith(dice, "edit", [["SKU", "Qty", "Price"], ...rows], books));
+    assertPreview((await author.preview()).preview, books, listed);
+    assert.deepEqual(await readMarket(shop, books), books);
+  }));
+
+test("track: Bazaar's export for labels comes back without a question or warning, although an order is unpaid", (t) =>
+  forDraws(t, async (draw) => {
+    const { shop, dice, books } = draw;
+    await shop.ok(`POST /orders/${dice.pick(books.orders).number}/payment`, { paid: "unpaid" });
+    const [headings = [], ...rows] = await download(shop, "/orders?format=csv&shipping=true");
+    const meant = structuredClone(books);
+    const place = headings.includes("tracking")
+      ? headings.indexOf("tracking")
+      : headings.push("tracking") - 1;
+    for (const [i, order] of meant.orders.entries()) {
+      order.parcels = [`DHL ${i}`];
+      (meant.items.find(({ sku }) => sku === order.sku) as Item).onHand -= order.quantity;
+      (rows[i] as string[])[place] = `DHL ${i}`;
+    }
+    assert(
+      rows.some((row) => row[headings.indexOf("unpaid")] === "yes"),
+      "the export marks an unpaid order",
+    );
+    assert.deepEqual(
+      (await carryOut(draw, attemptWith(dice, "track", [headings, ...rows], meant))).warnings,
+      [],
+    );
+  }));
