@@ -92,7 +92,7 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
   "skus under a supplier's heading"({ headings, rows, truths }, dice, _, spare) {
     const heading = dice.pick(["Acme Part #", "Ihre Nr.", "Cust. Ref", inventWord(dice)]);
     headings.set("key", heading).set("description", "Description");
-    for (const [i, row] of rows.entries())
+    for (const [i, row] of [...rows, spare].entries())
       row.description = `${inventWord(dice)} ware, type ${"ABCDEFGH"[i]}`;
     truths.push(`column=sku=${heading}`, `answer=item=${heading}`);
   },
