@@ -9,7 +9,7 @@ import { yieldPoint } from "../read/data-records.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
-import { collectRows, summarizeFile } from "./read-file.test-support.ts";
+import { collectRows, summarizeFile, testJob } from "./read-file.test-support.ts";
 
 const dollarOptions = { currency: "USD", decimals: 2, job: testJob() } as const;
 
@@ -30,7 +30,8 @@ async function firstProblem(
   return found === undefined ? "none" : `${found.details.line ?? "file"}: ${found.words.message}`;
 }
 
-const withoutLines = (rows: readonly FileRow[]): readonly object[] => rows.map((row) => Object.fromEntries(Object.entries(row).filter(([field]) => field !== "line")));
+const withoutLines = (rows: readonly FileRow[]): readonly object[] =>
+  rows.map((row) => Object.fromEntries(Object.entries(row).filter(([field]) => field !== "line")));
 
 const plainCsv = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expectedRows = [

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Finding } from "../findings/finding.ts";
+import type { JobKind } from "../findings/finding-codes.ts";
 import { buildWorkbook, sheetXml } from "../read/xlsx/workbook.test-support.ts";
 import { type ItemFileOptions, openItemFile } from "./item-file.ts";
-import { collectRows } from "./read-file.test-support.ts";
+import { collectRows, testJob } from "./read-file.test-support.ts";
 import { openStockFile } from "./stock-file.ts";
 
 type File = string | Uint8Array;
@@ -37,7 +38,9 @@ async function outcome(job: JobKind, file: File, answers?: Record<string, string
   const words = (...parts: unknown[]): string => parts.filter((part) => part !== undefined).join(" ");
   if (questions.length > 0)
     return questions
-      .flatMap(({ details }) => details.choices?.map(({ answer, units }) => words(answer, units)) ?? "refused")
+      .flatMap(
+        ({ details }) => details.choices?.map(({ answer, units }) => words(answer, units)) ?? "refused",
+      )
       .join("; ");
   assert.equal(readings.length, 1);
   return readings
@@ -60,7 +63,9 @@ async function outcome(job: JobKind, file: File, answers?: Record<string, string
 async function warnings(file: File, options: Partial<ItemFileOptions>): Promise<string> {
   const opened = await openItemFile(bytesOf(file), { ...market, job: testJob(), ...options });
   assert.ok(!(opened instanceof Finding));
-  return [...opened.questions(), ...opened.doubts].map(({ details, words }) => (details.unasked ?? words).message).join("\n");
+  return [...opened.questions(), ...opened.doubts]
+    .map(({ details, words }) => (details.unasked ?? words).message)
+    .join("\n");
 }
 
 const note = "SKU,Quantity,Ship Qty,Backorder / M,10,6,4";
@@ -188,7 +193,10 @@ test("hidden rows are a question, and a warning in an import", async () => {
 
 test("an import says what it read in spite of a doubt", async () => {
   assert.match(await warnings("SKU,Qty,UOM / M,2,Case", { job: testJob("receive") }), /has the unit "Case"/);
-  assert.match(await warnings(note, { job: testJob("receive") }), /adds 10 units from "Quantity"; "Ship Qty" has 6/);
+  assert.match(
+    await warnings(note, { job: testJob("receive") }),
+    /adds 10 units from "Quantity"; "Ship Qty" has 6/,
+  );
   assert.match(
     await warnings("SKU,Quantity,Stock / C,100,93", { job: testJob("count") }),
     /^.*100 units from "Quantity"; "Stock" has 93.*$/,

@@ -7,6 +7,7 @@ import { Finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { formatExportedCell } from "../interpret/columns/exported-item.ts";
 import { openItemFile } from "../interpret/item-file.ts";
+import { testJob } from "../interpret/read-file.test-support.ts";
 import { ImportPlan } from "./import-plan.ts";
 
 const items = ["A", "B"].map(
@@ -28,8 +29,8 @@ async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
   assert.ok(!(file instanceof Finding));
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax };
-const made = new ImportPlan(file, options, { items: async () => [...items] });
-await made.compare();
+  const made = new ImportPlan(file, options, { items: async () => [...items] });
+  await made.compare();
   return made;
 }
 
@@ -55,7 +56,10 @@ test("planning an import stops reading the file once it adds more items than a m
 
 test("the import warns when a price drops to 0", async () => {
   const { findings } = await planImport("name,price\nA,2\nB,0\n");
-assert.deepEqual(findings.warnings.map(({ details, words }) => [details.line, words.message]), [[3, "The price falls to 0, so the item is given away."]]);
+  assert.deepEqual(
+    findings.warnings.map(({ details, words }) => [details.line, words.message]),
+    [[3, "The price falls to 0, so the item is given away."]],
+  );
 });
 
 test("an import's parts have few rows, however short the rows are", async () => {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
 import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../../interpret/item-file.ts";
-import { collectRows, summarizeFile } from "../../interpret/read-file.test-support.ts";
+import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
@@ -149,7 +149,11 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
       ["name", "available from", "available until"],
       ["A", ['s="2"', `${day}.4166666666`], ['s="2"', `${day}`]],
     ]);
-    const file = await openItemFile(buildWorkbook({ Items }, settings), { currency: "USD", decimals: 2 });
+    const file = await openItemFile(buildWorkbook({ Items }, settings), {
+      currency: "USD",
+      decimals: 2,
+      job: testJob(),
+    });
     assert.ok(!(file instanceof Finding));
     const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
     assert.deepEqual(collectRows(file), [{ line: 2, name: "A", terms }]);
