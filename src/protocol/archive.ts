@@ -70,6 +70,9 @@ export interface ArchiveWarning {
   readonly accepts?: { readonly id: string; readonly index: number };
 }
 
+/** Why no order replica could be copied: a database's rows do not match its hash, or no replica is available. */
+export type SourceFault = "damaged" | "unavailable";
+
 /**
  * The backup archive's status as one replica sees it. The `ArchiveSurvey` fields are absent until the archive has been
  * listed and verified once.
@@ -85,6 +88,8 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly unarchivedRatio?: number | undefined;
   /** The reason why writing to the archive currently fails, if it does. */
   readonly problem?: string;
+  /** Set if `problem` is caused by the replicas, so that the archive is not at fault. Absent up to 0.9. */
+  readonly sourceFault?: SourceFault | undefined;
   /** The warnings that no operator has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
   /** The gaps and damage in the archive that an operator has acknowledged on this host. */
@@ -105,9 +110,9 @@ export function mergeArchiveStatuses(
       (b.fullCopyAtMs ?? 0) - (a.fullCopyAtMs ?? 0) ||
       Number(a.isRestorable) - Number(b.isRestorable),
   );
-  const problem = reports.find((each) => each.problem !== undefined)?.problem;
+  const { problem, sourceFault } = reports.find((each) => each.problem !== undefined) ?? {};
   // Prefer the leader's lag. A follower learns late what was archived, and a stalled follower reports no lag.
   const lagMs = ofLeader?.lagMs ?? Math.max(...reports.map((each) => each.lagMs));
   const { unarchivedRatio } = ofLeader ?? {};
-  return best && { ...best, lagMs, unarchivedRatio, ...(problem !== undefined && { problem }) };
+  return best && { ...best, lagMs, unarchivedRatio, ...(problem !== undefined && { problem, sourceFault }) };
 }

@@ -204,6 +204,8 @@ export interface ProcessStatus {
    * nor a trusted proxy.
    */
   readonly isUnencrypted?: boolean;
+  /** Set if one of `warnings` says that other machines reach an open market. Absent up to 0.9. */
+  readonly warnsOfOpenMarket?: boolean;
   /** Warnings that the operator should investigate. */
   readonly warnings?: readonly string[];
   /** Set by the leader: the activities that are paused until an operator resumes them, such as waiting-list offers. */

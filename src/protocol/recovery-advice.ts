@@ -127,18 +127,6 @@ function keepLogSteps(market: RebuildOptions): readonly string[] {
   ];
 }
 
-/**
- * The messages of backup failures that are caused by the replicas. If a full copy into the archive fails with one of
- * these, the archive is not at fault.
- */
-export const backupSourceFailureMessages = {
-  damaged: "A replica's database is damaged: its rows do not match the state's hash",
-  unavailable: "No order replica could be copied",
-} as const;
-
-export const isBackupSourceFailure = (message: string): boolean =>
-  Object.values(backupSourceFailureMessages).some((words) => message.includes(words));
-
 /** The failure of a host or replica that finds its log sealed by `restore --replaces`. */
 export const replacedLogRefusal =
   "A restore has replaced the market at this address, so this host takes no orders. Give --join the restored market's address. Give --data an empty directory, or the one that `restore` wrote.";

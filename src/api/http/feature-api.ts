@@ -22,7 +22,7 @@ export interface BackgroundHooks {
   readonly gate?: Gate;
   /** Whether this feature can serve requests. The front-end's startup ends when all features are ready. */
   isReady?(): boolean;
-  status?(): Pick<ProcessStatus, "access" | "isUnencrypted" | "warnings">;
+  status?(): Pick<ProcessStatus, "access" | "isUnencrypted" | "warnsOfOpenMarket" | "warnings">;
   /**
    * Tells the feature whether its host is draining. The feature must then still serve requests, but allow no
    * long-running ones.

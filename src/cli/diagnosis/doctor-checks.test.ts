@@ -4,7 +4,7 @@ import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
-import { backupSourceFailureMessages, lostLogRefusal } from "../../protocol/recovery-advice.ts";
+import { lostLogRefusal } from "../../protocol/recovery-advice.ts";
 import { makeClusterStatus as plainCluster } from "../../ui/model/cluster.test-support.ts";
 import { type DoctorFacts, diagnose } from "./doctor-checks.ts";
 
@@ -94,7 +94,11 @@ test("`doctor` reports each kind of fault exactly once, with the expected severi
     [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
     [factsWithFrontend({ access: "open" }), "warning access: The market is open"],
     [
-      factsWithFrontend({ access: "open", warnings: ["The market is open, and so on. Close it."] }),
+      factsWithFrontend({
+        access: "open",
+        warnsOfOpenMarket: true,
+        warnings: ["The market is open, and so on. Close it."],
+      }),
       "warning access: The market is open, and so on",
     ],
     [
@@ -244,9 +248,9 @@ test("`doctor` asks for no restart of a replica that is healing", () => {
 
 test("`doctor` does not call the archive up to date while a damaged database writes to it", () => {
   const { cluster } = healthyFacts;
-  const problem = backupSourceFailureMessages.damaged;
+  const failure = { problem: "The rows differ.", sourceFault: "damaged" } as const;
   const processes = cluster.processes.map((row) =>
-    row.archive ? { ...row, archive: { ...row.archive, problem } } : row,
+    row.archive ? { ...row, archive: { ...row.archive, ...failure } } : row,
   );
   const text = findingsText({ cluster: { ...cluster, processes } });
   assert.match(text, /a restore stops there/);

@@ -138,14 +138,13 @@ const checkRulesVersion: Check = ({ cluster }) => {
   const note = pendingUpgradeNote(cluster).trim();
   return note === ""
     ? []
-    : [{ severity: "notice", title: "An upgrade is not complete", meaning: `T${note.slice(1)}.` }];
+    : [{ severity: "notice", title: "An upgrade is not complete", meaning: `For now ${note}.` }];
 };
 
 const checkOpenAccess: Check = ({ cluster }) => {
-  const { kinds, warnings } = accessStatus(cluster);
+  const { kinds, warnsOfOpenMarket } = accessStatus(cluster);
   // Avoid a duplicate: front-ends already warn when they detect that an open market is publicly reachable.
-  if (!kinds.includes("open") || warnings.some((warning) => warning.startsWith("The market is open")))
-    return [];
+  if (!kinds.includes("open") || warnsOfOpenMarket) return [];
   return [
     {
       topic: "access",
@@ -333,7 +332,7 @@ const checkFileSystem: Check = ({ fileSystemProblem }) => {
       topic: "disks",
       severity: "warning",
       title: "The file system of this host's data directory is unsuitable",
-      meaning: `I${fileSystemProblem.slice(1)}.`,
+      meaning: `The reason: ${fileSystemProblem}.`,
       remedy: { advice: "Stop this host, and move the directory to a local ext4 or XFS." },
     },
   ];

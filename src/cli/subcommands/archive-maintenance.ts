@@ -20,7 +20,9 @@ import { openArchive } from "../../storage/archive/objects/location.ts";
 import { ArchiveFailure, objectsInFolder } from "../../storage/archive/objects/objects.ts";
 import { parseSegmentKey } from "../../storage/archive/objects/segment.ts";
 import { openArchiveNotes } from "../../storage/archive/shipping/local-notes.ts";
+import { sourceFaultExitCodes } from "../../storage/archive/shipping/maintenance-process.ts";
 import { markOf } from "../../storage/archive/timelines/marks.ts";
+import { BackupSourceFailure } from "../../storage/backup/source-failure.ts";
 import { chooseBackupSources } from "../../storage/backup/sources.ts";
 import { takeBackup } from "../../storage/backup/take-backup.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -88,6 +90,9 @@ export async function run({
         }),
       report: (survey) => process.stdout.write(`${JSON.stringify(survey)}\n`),
     });
+  } catch (error) {
+    if (!(error instanceof BackupSourceFailure)) throw error;
+    throw new CommandFailure(sourceFaultExitCodes[error.fault], error.message, error.advice);
   } finally {
     process.stdin.destroy();
   }

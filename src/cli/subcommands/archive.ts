@@ -12,7 +12,6 @@ import { isoTime } from "../../lib/iso-time.ts";
 import { readMarketOrigin } from "../../processes/inspection/market-origin.ts";
 import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
-import { isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
 import { ownArchiveFolder } from "../../storage/archive/comparison/compare-archive.ts";
 import { planRemoval, removeTimeline } from "../../storage/archive/maintenance/remove-timeline.ts";
 import { openArchive, restoreRetries } from "../../storage/archive/objects/location.ts";
@@ -58,10 +57,10 @@ async function requestFullCopyAndWait(data: string): Promise<void> {
   await requestCopy(notes);
   process.stderr.write("taking a full copy\n");
   for (let lastHealthyMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
-    const problem = await readArchiveProblem(data);
+    const { problem, sourceFault } = (await readArchiveProblem(data)) ?? {};
     if (problem === undefined) lastHealthyMs = performance.now();
     else if (performance.now() - lastHealthyMs > problemTimeoutMs) {
-      const effect = isBackupSourceFailure(problem) ? "gets no full copy" : "is not written";
+      const effect = sourceFault ? "gets no full copy" : "is not written";
       throw new CommandFailure(exitCodes.failure, `The archive ${effect}: ${problem}`, [
         "The market will write the requested full copy to the archive once this problem is resolved. `bazaar status` shows the time of the newest copy.",
       ]);
@@ -130,9 +129,9 @@ async function localArchiveReports(data: string): Promise<readonly ArchiveStatus
  * Returns the archive problem that a replica of this host reports, if any. Throws if no replica of this host writes an
  * archive.
  */
-async function readArchiveProblem(data: string): Promise<string | undefined> {
+async function readArchiveProblem(data: string): Promise<ArchiveStatus | undefined> {
   const reports = await localArchiveReports(data);
-  if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
+  if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined);
   throw new CommandFailure(
     exitCodes.failure,
     "No order replica on this host can take a full copy on request. The market runs without --archive, or its order replicas here are down or run an older version.",

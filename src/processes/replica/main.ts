@@ -27,8 +27,7 @@ import type {
   RunningProcess,
   StateDigest,
 } from "../../protocol/process.ts";
-import { replacedLogRefusal } from "../../protocol/recovery-advice.ts";
-import { LostLog } from "../../replication/log/lost-log.ts";
+import { LostLog, ReplacedLog } from "../../replication/log/lost-log.ts";
 import type { RunningArchiver } from "../../storage/archive/shipping/start-archiver.ts";
 import { CopyMark } from "../../storage/sqlite/file/copy-mark.ts";
 import { markDamaged, StoreDamage } from "../../storage/sqlite/file/damage.ts";
@@ -178,12 +177,12 @@ async function openStorage(
   let onStoreSpace = (hasRoom: boolean): void => reportSpace("store", hasRoom);
   const { needsRebuild, ...loaded } = await openStore(config, host, (isFull) => onStoreSpace(!isFull));
   const { store, stored, market } = loaded;
-  const reportLostLog = ({ message }: LostLog): OperatingFailure => {
-    if (message === replacedLogRefusal) return new OperatingFailure("wrong-data", message);
+  const reportLostLog = (lost: LostLog): OperatingFailure => {
+    if (lost instanceof ReplacedLog) return new OperatingFailure("wrong-data", lost.message);
     // Report the position of this replica's database to the supervisor. This prevents a replica with a shorter log from
     // leading.
     host.reached?.(market.position, true);
-    return new OperatingFailure("wrong-data", lostLogAdvice(message, config, market));
+    return new OperatingFailure("wrong-data", lostLogAdvice(lost.message, config, market));
   };
   /** Flushes the store before exiting, because it may hold the only remaining copy of the newest orders. */
   const flushThen = (exit: () => void): void => {

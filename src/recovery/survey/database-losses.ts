@@ -79,8 +79,7 @@ async function detectDamageOnOpen(
     }
     const problem = digest?.problems[0];
     if (problem === undefined) return undefined;
-    const file = storeFile(directory);
-    const cause = problem.startsWith(file) ? problem : `${file} is damaged: ${problem}`;
+    const cause = `${storeFile(directory)} is damaged. Its check found: ${problem}`;
     return { directory, cause, isDamaged: true, mayStart: true };
   } catch (error) {
     // Report only database damage here. After any other error, the other replicas can still start, and this replica

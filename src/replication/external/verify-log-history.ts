@@ -1,7 +1,7 @@
 /** Checks that the log in etcd or PostgreSQL is still the one that this replica has followed so far. */
 import { logIndex, type Term } from "../../lib/units.ts";
 import { replacedLogRefusal } from "../../protocol/recovery-advice.ts";
-import { LostLog } from "../log/lost-log.ts";
+import { LostLog, ReplacedLog } from "../log/lost-log.ts";
 import type { EntryId } from "../log/port.ts";
 import { type Engine, type LogRecord, lastIndexOf } from "./port/engine.ts";
 
@@ -27,7 +27,7 @@ export async function verifyLogHistory(
   if (record === undefined) throw new LostLog(`The log in etcd or PostgreSQL is gone. ${possibleCausesText}`);
   if (isOtherMarketsLog(record, cluster))
     throw new LostLog(`The log in etcd or PostgreSQL belongs to another market. ${possibleCausesText}`);
-  if (record.replacedBy !== undefined) throw new LostLog(replacedLogRefusal);
+  if (record.replacedBy !== undefined) throw new ReplacedLog(replacedLogRefusal);
   const { index } = applied;
   const { base, last } = record;
   if (index < base.index || index === 0) return record;

@@ -9,3 +9,6 @@ export class LostLog extends OperatingFailure {
     super("wrong-data", message, { cause });
   }
 }
+
+/** The log was sealed by a restore that has replaced the market. No rescue is needed, so no advice is added. */
+export class ReplacedLog extends LostLog {}

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { apply } from "../../app/schema.ts";
 import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { LogEntry } from "../../replication/log/port.ts";
-import { StoreDamage } from "../sqlite/file/damage.ts";
+import { StoreDamage, storeFile } from "../sqlite/file/damage.ts";
 import type { ReplicaIdentity } from "../sqlite/file/database.ts";
 import { copyStore } from "../sqlite/file/duplicate-store.ts";
 import { type LoadedStore, openSqliteStore } from "../sqlite/open-sqlite-store.ts";
@@ -53,7 +53,7 @@ export async function backUpWithLog(
       if (!(error instanceof StoreDamage)) throw error;
       throw new CommandFailure(
         exitCodes.failure,
-        error.message.replaceAll(directory, () => replica.directory),
+        `${storeFile(replica.directory)} is damaged. Reading a copy of it failed: ${error.message}`,
         [unusableDatabaseAdvice],
       );
     });

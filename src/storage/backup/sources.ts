@@ -7,7 +7,7 @@ import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { logIndex } from "../../lib/units.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
-import { backupSourceFailureMessages } from "../../protocol/recovery-advice.ts";
+import { BackupSourceFailure } from "./source-failure.ts";
 import type { BackupSources } from "./take-backup.ts";
 
 /** How long a backup waits for a majority of the replicas to answer. They may be starting, or holding an election. */
@@ -68,9 +68,9 @@ export async function chooseBackupSources(status: () => Promise<ClusterStatus>):
     // Only local replicas can be sources: other hosts do not accept this host's internal connections.
     const sources = replicas.filter((row) => canBeBackupSource(row) && row.host === undefined);
     if (sources.length > 0 && sources.every(({ diskFull }) => diskFull)) {
-      throw new CommandFailure(
-        exitCodes.failure,
-        `${backupSourceFailureMessages.unavailable}, because the disk is full.`,
+      throw new BackupSourceFailure(
+        "unavailable",
+        "No order replica could be copied, because the disk is full.",
         ["Free some space, or back up a single replica with --from NAME."],
       );
     }
@@ -83,9 +83,9 @@ export async function chooseBackupSources(status: () => Promise<ClusterStatus>):
       };
     }
     if (performance.now() >= untilMs) {
-      throw new CommandFailure(
-        exitCodes.failure,
-        `${backupSourceFailureMessages.unavailable}. A backup needs a running replica on this host, and answers from a majority of the order replicas to know which orders were acknowledged.`,
+      throw new BackupSourceFailure(
+        "unavailable",
+        "No order replica could be copied. A backup needs a running replica on this host, and answers from a majority of the order replicas to know which orders were acknowledged.",
         [
           "Start the replicas that are down. If they are lost for good, back up a single replica with --from NAME.",
         ],

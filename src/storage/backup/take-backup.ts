@@ -7,10 +7,10 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import type { Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex } from "../../lib/units.ts";
 import type { Hello } from "../../protocol/hello.ts";
-import { backupSourceFailureMessages } from "../../protocol/recovery-advice.ts";
 import { type CopyEvent, copyState } from "../state-copy/copy-state.ts";
 import { type BackupOutput, BackupWriter, RowsFromOtherSnapshot } from "./backup-writer.ts";
 import type { BackupContents, MarketOrigin } from "./metadata.ts";
+import { BackupSourceFailure } from "./source-failure.ts";
 
 /** The replicas to copy from, and what the copy must include. */
 export interface BackupSources {
@@ -73,9 +73,9 @@ export async function takeBackup(options: TakeBackupOptions): Promise<BackupCont
     signal.throwIfAborted();
     const { atLeast, followers, leader } = await options.sources();
     if (silentMs() >= times.allSourcesMs) {
-      throw new OperatingFailure(
+      throw new BackupSourceFailure(
         "unavailable",
-        `${backupSourceFailureMessages.unavailable}. \`status\` shows the state of each replica.`,
+        "No order replica could be copied. `status` shows the state of each replica.",
       );
     }
     const sources = followersDamaged ? [] : followers;
@@ -88,8 +88,10 @@ export async function takeBackup(options: TakeBackupOptions): Promise<BackupCont
       const isWrongData = error instanceof OperatingFailure && error.code === "wrong-data";
       if (!isWrongData) throw error;
       if (includesLeader) {
-        const message = `${backupSourceFailureMessages.damaged}. \`bazaar check --deep\` says how to rebuild it.`;
-        throw new OperatingFailure("wrong-data", message, { cause: error });
+        throw new BackupSourceFailure(
+          "damaged",
+          "A replica's database is damaged: its rows do not match the state's hash. `bazaar check --deep` says how to rebuild it.",
+        );
       }
       followersDamaged = true;
       const message =

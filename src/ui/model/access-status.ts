@@ -6,6 +6,7 @@ export interface AccessStatus {
   readonly kinds: readonly string[];
   /** The front-ends' warnings, without duplicates. */
   readonly warnings: readonly string[];
+  readonly warnsOfOpenMarket: boolean;
 }
 
 export function accessStatus({ processes }: ClusterStatus): AccessStatus {
@@ -14,5 +15,6 @@ export function accessStatus({ processes }: ClusterStatus): AccessStatus {
   return {
     kinds: [...new Set(current.flatMap(({ access }) => access ?? []))],
     warnings: [...new Set(current.flatMap(({ warnings }) => warnings ?? []))],
+    warnsOfOpenMarket: current.some((row) => row.warnsOfOpenMarket),
   };
 }

@@ -2,6 +2,7 @@
  * Summarises what the order replicas report about the backup archive. Each host is assessed separately, because each
  * may have its own archive.
  */
+import { asSentence } from "../../lib/as-sentence.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import {
   type ArchiveStatus,
@@ -10,7 +11,6 @@ import {
   unarchivedEntriesMax,
 } from "../../protocol/archive.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { backupSourceFailureMessages, isBackupSourceFailure } from "../../protocol/recovery-advice.ts";
 
 export interface ArchiveNote {
   readonly title: string;
@@ -42,23 +42,23 @@ const withAcknowledgeAdvice = (advice: string): string =>
  * Describes which data is missing from the archive. `lagMs` measures only how long new entries have waited to be
  * archived. So it describes the missing data only if all older data can be restored.
  */
-function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem }: ArchiveStatus): string {
+function missingDataText({ isRestorable, fullCopyAtMs, lagMs, problem, sourceFault }: ArchiveStatus): string {
   if (isRestorable === false)
     return fullCopyAtMs === undefined
       ? "It has no full copy, so nothing can be restored from it."
       : "The newest state cannot be restored from it.";
-  if (problem?.includes(backupSourceFailureMessages.damaged))
+  if (sourceFault === "damaged")
     return "If the damage has affected a change, a restore stops there, until the rebuilt database has given it a new full copy.";
   const seconds = Math.round(lagMs / 1_000);
-  if (isRestorable && (problem === undefined || isBackupSourceFailure(problem)))
+  if (isRestorable && (problem === undefined || sourceFault))
     return seconds === 0 ? "Its log is up to date." : `It lacks the last ${seconds} s.`;
   return `What can be restored from it is unknown${seconds === 0 ? "" : `; commands have waited ${seconds} s for it`}.`;
 }
 
-function lagText({ isRestorable, lagMs, problem }: ArchiveStatus): string {
+function lagText({ isRestorable, lagMs, problem, sourceFault }: ArchiveStatus): string {
   if (isRestorable === false) return "not restorable";
-  if (problem !== undefined && !isBackupSourceFailure(problem)) return "not written";
-  if (problem?.includes(backupSourceFailureMessages.damaged)) return "may not restore to its end";
+  if (problem !== undefined && !sourceFault) return "not written";
+  if (sourceFault === "damaged") return "may not restore to its end";
   return isRestorable ? `${(lagMs / 1_000).toFixed(1)} s behind` : "not examined yet";
 }
 
@@ -106,7 +106,7 @@ function archiveNotes(name: string, status: ArchiveStatus, hasLeader: boolean): 
   if (unarchivedRatio >= unarchivedWarningRatio) notes.push(backlogNote(name, unarchivedRatio));
   // Without a leader, the hosts may be waiting for the archive, to load the state from it.
   const lack = `${missingDataText(status)}${hasLeader ? " Orders do not wait for it." : ""}`;
-  if (problem !== undefined && isBackupSourceFailure(problem)) {
+  if (problem !== undefined && status.sourceFault) {
     notes.push({
       topic: "processes",
       title: "No database can be copied",
@@ -114,7 +114,7 @@ function archiveNotes(name: string, status: ArchiveStatus, hasLeader: boolean): 
       advice: problem,
     });
   } else if (problem !== undefined) {
-    const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
+    const meaning = `${asSentence(problem)} ${lack}`;
     notes.push({ title: `${name} is not written`, meaning, advice: "Fix the cause." });
   } else if (lagMs > archiveLagMaxMs)
     notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });

@@ -85,6 +85,7 @@ export class AccessMaintenance implements BackgroundHooks {
   status(): {
     readonly access: string;
     readonly isUnencrypted: boolean;
+    readonly warnsOfOpenMarket: boolean;
     readonly warnings: readonly string[];
   } {
     const { kind, requestedAccess: requested } = this.accessCopy;
@@ -109,6 +110,7 @@ export class AccessMaintenance implements BackgroundHooks {
     return {
       access: kind,
       isUnencrypted: this.#isUnencrypted,
+      warnsOfOpenMarket: isOpen && (this.#context.config.isPublic === true || seen.proxy),
       warnings: warnings.filter((warning) => warning !== false),
     };
   }

@@ -26,7 +26,7 @@ import { type AttemptCounts, Delivery } from "./delivery.ts";
 import { readFeedPage } from "./feed-pages.ts";
 import { webhookLimits } from "./limits.ts";
 import type { WebhookMessage } from "./messages.ts";
-import { type AttemptResult, failureCode } from "./receiver.ts";
+import type { AttemptResult } from "./receiver.ts";
 import { ReceiverPool } from "./receiver-pool.ts";
 import { signDelivery, signingSecretPositions } from "./signature.ts";
 
@@ -289,7 +289,7 @@ export class Deliveries {
         ...span?.headers,
       };
       const result = await receiver.post(body, headers, span?.recordStatus);
-      span?.end(result.kind === "failed" ? failureCode(result.error) : undefined);
+      span?.end(result.kind === "failed" ? (result.code ?? result.error) : undefined);
       return result;
     };
     const { page, pagePerRequest, longestPage } = webhookLimits;

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { allowsAllAddresses, isPublicAddress } from "./address-guard.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
-import { failureCode, ReceiverClient } from "./receiver.ts";
+import { ReceiverClient } from "./receiver.ts";
 
 /** A DNS lookup that resolves every name to these addresses. */
 const resolvesTo =
@@ -172,7 +172,7 @@ test("a webhook request times out if DNS or the receiver does not answer, or if 
   };
   const options = { allows: allowsAllAddresses, lookup, requestMs: 100 };
   const receiver = receiverFor(t, `http://shop.example:${port}/`, options);
-  const tooLate = failedAttempt("the receiver did not reply in time");
+  const tooLate = failedAttempt("the receiver did not reply in time", { code: "timeout" });
   assert.deepEqual([await receiver.post("{}", {}), requests], [tooLate, 0]);
   isResolving = true;
   for (let i = 0; i < 2; i++) assert.deepEqual(await receiver.post("{}", {}), tooLate);
@@ -190,7 +190,7 @@ test("a webhook request is never sent to a disallowed address, whether it is giv
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  const notAllowed = failedAttempt("the address is not allowed");
+  const notAllowed = failedAttempt("the address is not allowed", { code: "address-not-allowed" });
   const named = { allows: isPublicAddress, lookup: resolvesTo("127.0.0.1", "::1", "10.0.0.1") };
   for (const host of ["shop.example", "127.0.0.1", "[::ffff:7f00:1]"]) {
     const receiver = receiverFor(t, `http://${host}:${port}/`, named);
@@ -242,6 +242,6 @@ test("a silent receiver and a forbidden address have short codes for traces", as
       ...unrestrictedOptions,
       ...options,
     }).post("", {});
-    assert.equal(result.kind === "failed" && failureCode(result.error), code);
+    assert.equal(result.kind === "failed" && result.code, code);
   }
 });

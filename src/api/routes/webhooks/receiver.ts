@@ -17,6 +17,8 @@ export type AttemptResult =
       readonly kind: "failed";
       /** The error message. It is short, because the market stores it. */
       readonly error: string;
+      /** For traces: a code such as `timeout`, if `error` is neither a status nor a system's error code. */
+      readonly code?: string;
       /** Whether the receiver answered 410 Gone, which means that it wants no more requests. */
       readonly isGone: boolean;
       /** Set if the receiver asks for fewer requests: with 429, or with 503 and `Retry-After`. */
@@ -26,28 +28,24 @@ export type AttemptResult =
     };
 
 /** The messages of the failures that have neither a status nor a system's error code, keyed by their code in traces. */
-const failures = {
+const failures: Readonly<Record<string, string>> = {
   timeout: "the receiver did not reply in time",
   "connection-failed": "the connection failed",
   "connection-lost": "the connection was closed",
   "address-not-allowed": new AddressNotAllowed().message,
-} as const;
+};
 
-/** Shortens the `error` of an attempt without a reply to a code, such as `timeout` or `ECONNREFUSED`. */
-export function failureCode(error: string): string {
-  return Object.entries(failures).find(([, message]) => message === error)?.[0] ?? error;
-}
-
-const failedAttempt = (error: string): AttemptResult => ({
+/** `code` is a key of `failures`, or a system's error code such as `ECONNREFUSED`. */
+const failedAttempt = (code: string): AttemptResult => ({
   kind: "failed",
-  error,
+  ...(failures[code] === undefined ? { error: code } : { error: failures[code], code }),
   isGone: false,
   retryAfterMs: 0,
 });
 
-function describeError(error: Error): string {
-  if (error instanceof AddressNotAllowed) return error.message;
-  return "code" in error && typeof error.code === "string" ? error.code : failures["connection-failed"];
+function errorCodeOf(error: Error): string {
+  if (error instanceof AddressNotAllowed) return "address-not-allowed";
+  return "code" in error && typeof error.code === "string" ? error.code : "connection-failed";
 }
 
 export interface ReceiverOptions extends ConnectionOptions {
@@ -124,14 +122,14 @@ export class ReceiverClient {
       this.#connectingSocket?.destroy();
     };
     const timer = setTimeout(() => {
-      resolve(failedAttempt(failures.timeout));
+      resolve(failedAttempt("timeout"));
       end();
     }, this.#options.requestMs ?? webhookLimits.requestMs);
     sent.on("error", (error) => {
-      const wasStale = sent.reusedSocket && ["ECONNRESET", "EPIPE"].includes(describeError(error));
-      resolve(wasStale ? "connection-was-stale" : failedAttempt(describeError(error)));
+      const wasStale = sent.reusedSocket && ["ECONNRESET", "EPIPE"].includes(errorCodeOf(error));
+      resolve(wasStale ? "connection-was-stale" : failedAttempt(errorCodeOf(error)));
     });
-    sent.on("close", () => resolve(failedAttempt(failures["connection-lost"])));
+    sent.on("close", () => resolve(failedAttempt("connection-lost")));
     sent.on("response", (response) => {
       onStatus?.(response.statusCode ?? 0);
       discardReplyBody(response, () => resolve(responseToAttemptResult(response)));

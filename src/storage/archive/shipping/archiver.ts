@@ -9,7 +9,6 @@ import {
   type ArchiveWarning,
   archiveLagMaxMs,
 } from "../../../protocol/archive.ts";
-import { isBackupSourceFailure } from "../../../protocol/recovery-advice.ts";
 import { listCopies } from "../objects/full-copy.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { markOf } from "../timelines/marks.ts";
@@ -88,6 +87,7 @@ export class Archiver {
 
   get status(): ArchiveStatus {
     const problem = this.shipper.problem ?? this.#maintenance.problem;
+    const sourceFault = this.shipper.problem === undefined ? this.#maintenance.sourceFault : undefined;
     return {
       location: this.#location,
       keepDays: this.#keepDays,
@@ -98,6 +98,7 @@ export class Archiver {
       warnings: [...this.#warnings.values()],
       ...(this.#acknowledgedLosses && { acknowledged: this.#acknowledgedLosses }),
       ...(problem !== undefined && { problem }),
+      ...(sourceFault && { sourceFault }),
     };
   }
 
@@ -121,10 +122,10 @@ export class Archiver {
   /** Logs a warning for each new archive failure or damaged object, and runs the archive's maintenance if it is due. */
   async maintain(): Promise<void> {
     const { log, warn } = this.#owner;
-    const { problem, damaged, fullCopyAtMs } = this.status;
+    const { problem, sourceFault, damaged, fullCopyAtMs } = this.status;
     if (problem !== undefined && !this.#wasFailing)
       warn(
-        `The archive ${this.#location} ${isBackupSourceFailure(problem) ? "gets no full copy" : "is not written"}: ${problem}`,
+        `The archive ${this.#location} ${sourceFault ? "gets no full copy" : "is not written"}: ${problem}`,
       );
     this.#wasFailing = problem !== undefined;
     if (damaged !== undefined && damaged !== this.#reportedDamage)

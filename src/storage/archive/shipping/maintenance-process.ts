@@ -6,13 +6,21 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
+import { exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { programFolder } from "../../../lib/module-url.ts";
-import type { ArchiveConfig, ArchiveSurvey } from "../../../protocol/archive.ts";
+import type { ArchiveConfig, ArchiveSurvey, SourceFault } from "../../../protocol/archive.ts";
+import { BackupSourceFailure } from "../../backup/source-failure.ts";
 import { ArchiveFailure } from "../objects/objects.ts";
 import type { MaintenanceRun } from "./maintenance-schedule.ts";
 
 /** By default V8 lets garbage grow to several times the decoded state, while the replicas need that memory. */
 const nodeFlags = ["--no-warnings", "--max-semi-space-size=16", "--heap-growing-percent=50"];
+
+/** The exit codes with which the child reports that the replicas caused its failure. */
+export const sourceFaultExitCodes = {
+  damaged: exitCodes.verification,
+  unavailable: exitCodes.unreachable,
+} as const;
 
 /**
  * Runs maintenance in a child process. The child exits when its standard input closes: when `stopped` is aborted, or
@@ -44,12 +52,15 @@ export async function runMaintenanceProcess(
   if (child.stdout) createInterface(child.stdout).on("line", reported);
   stopped.addEventListener("abort", stop);
   const [code, signal] = await once(child, "close").finally(() => stopped.removeEventListener("abort", stop));
-  if (code !== 0)
-    throw new ArchiveFailure(
-      errors
-        .replace(/^bazaar: /, "")
-        .trim()
-        .replaceAll(/\s+/g, " ") ||
-        `the archive's maintenance process failed without an error message (exit status: ${signal ?? code})`,
-    );
+  if (code === 0) return;
+  const message =
+    errors
+      .replace(/^bazaar: /, "")
+      .trim()
+      .replaceAll(/\s+/g, " ") ||
+    `the archive's maintenance process failed without an error message (exit status: ${signal ?? code})`;
+  const fault = (Object.keys(sourceFaultExitCodes) as SourceFault[]).find(
+    (each) => sourceFaultExitCodes[each] === code,
+  );
+  throw fault ? new BackupSourceFailure(fault, message) : new ArchiveFailure(message);
 }

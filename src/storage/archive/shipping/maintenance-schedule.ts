@@ -3,7 +3,8 @@
  * the result of the last run.
  */
 import { randomUUID } from "node:crypto";
-import { type ArchiveSurvey, maintenanceEveryMs } from "../../../protocol/archive.ts";
+import { type ArchiveSurvey, maintenanceEveryMs, type SourceFault } from "../../../protocol/archive.ts";
+import { BackupSourceFailure } from "../../backup/source-failure.ts";
 import type { Segment } from "../objects/segment.ts";
 
 const maintenanceTimings = {
@@ -44,7 +45,7 @@ export class MaintenanceSchedule {
   #runningSinceMs: number | undefined;
   #nextRunMs: number | undefined;
   #retryPauseMs: number = maintenanceTimings.retryMs[0];
-  #failure: string | undefined;
+  #failure: Error | undefined;
   #isCopyRequested = false;
   #comparisonRetryPauseMs: number = maintenanceTimings.retryMs[0];
   /**
@@ -61,11 +62,19 @@ export class MaintenanceSchedule {
   }
 
   get problem(): string | undefined {
-    const nowMs = this.#runner.now();
-    const isStuck = nowMs - (this.#runningSinceMs ?? nowMs) > maintenanceTimings.runMs;
-    return isStuck
+    return this.#isStuck
       ? "verifying the archive or taking a full copy has been running for over an hour"
-      : this.#failure;
+      : this.#failure?.message;
+  }
+
+  /** Set if the replicas have caused the failure of the last run. */
+  get sourceFault(): SourceFault | undefined {
+    return this.#failure instanceof BackupSourceFailure && !this.#isStuck ? this.#failure.fault : undefined;
+  }
+
+  get #isStuck(): boolean {
+    const nowMs = this.#runner.now();
+    return nowMs - (this.#runningSinceMs ?? nowMs) > maintenanceTimings.runMs;
   }
 
   /** Runs maintenance if it is due. Never rejects. */
@@ -81,7 +90,7 @@ export class MaintenanceSchedule {
     this.#runningSinceMs = now();
     this.#failure = await runMaintenance({ through, lastSegment, surveyor, report }).then(
       () => undefined,
-      ({ message }: Error) => message,
+      (error: Error) => error,
     );
     this.#runningSinceMs = undefined;
     if (surveyor !== this.#surveyorId) return;
