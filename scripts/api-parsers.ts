@@ -188,7 +188,13 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
 
   const errors = present(named("ErrorDetails").oneOf, "the kinds of errors").map(referencedSchemaName);
   const refusals = errors.map((name) => {
-    const { code: _code, message: _message, reason, ...facts } = named(name).properties ?? {};
+    const {
+      code: _code,
+      message: _message,
+      plainMessage: _plain,
+      reason,
+      ...facts
+    } = named(name).properties ?? {};
     const parsers = Object.entries(facts).map(
       ([field, inner]) => `${field}: ${fieldParser(inner, `${name}_${field}`, true)}`,
     );

@@ -6,7 +6,6 @@
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item, Refused, Sale } from "../../src/client/types.ts";
 import { type CommandFailure, usageFailure } from "../../src/lib/command-line/command-failure.ts";
-import { withoutHttpAdvice } from "../../src/processes/supervisor/control/running-market.ts";
 import { fetchItem } from "./operator.ts";
 import { defaultAdmissionSeconds, type RehearsalOptions, secondsBeforeOpening } from "./options.ts";
 
@@ -20,8 +19,8 @@ export interface SalePlan {
 const maxPageSize = 1_000;
 const clearedSaleDates = { availableFrom: null, availableUntil: null } as const;
 
-const setupFailure = (what: string, { message }: Refused): CommandFailure =>
-  usageFailure(`The rehearsal cannot ${what}: ${withoutHttpAdvice(message)}`);
+const setupFailure = (what: string, { message, plainMessage }: Refused): CommandFailure =>
+  usageFailure(`The rehearsal cannot ${what}: ${plainMessage ?? message}`);
 
 function throwIfRefused(what: string, result: { readonly kind: "changed" | "released" } | Refused): void {
   if (result.kind === "refused") throw setupFailure(what, result);

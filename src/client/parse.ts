@@ -113,6 +113,7 @@ export const parseReleased: Parser<{ readonly released: number; readonly remaini
  * refusals keep these fields too.
  */
 const commonRefusalFieldParsers = {
+  plainMessage: text,
   name: text,
   product: text,
   usedBy: text,

@@ -1685,7 +1685,7 @@ export const refusalDetails = {
   "internal": { parsers: {}, required: [] },
   "unavailable": { parsers: {}, required: [] },
   "outcome-unknown": { parsers: {}, required: [] },
-  "insufficient-stock": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, held: f.number, usedBy: f.text}, required: ["name","requested","available"] },
+  "insufficient-stock": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, held: f.number, usedBy: f.text, committed: f.number, location: f.text}, required: ["name","requested","available"] },
   "no-own-stock": { parsers: {name: f.text, line: f.number}, required: ["name"] },
   "not-a-variant": { parsers: {name: f.text}, required: ["name"] },
   "uses-nested": { parsers: {name: f.text}, required: ["name"] },

@@ -209,6 +209,8 @@ export interface Refused {
   readonly kind: "refused";
   readonly reason: string;
   readonly message: string;
+  /** `message` without its advice on HTTP, such as to use a new key. Absent if it has no such advice. */
+  readonly plainMessage?: string;
   readonly status: number;
   /**
    * The available quantity, if the stock was too low. If `usedBy` is set, this is the quantity of the bundle's

@@ -11,7 +11,7 @@ import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
 import { type Route, replySchemasByMediaType } from "../http/route.ts";
 import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
-import { describe } from "../http/schemas/reader.ts";
+import { describe, optional } from "../http/schemas/reader.ts";
 import {
   array,
   integer,
@@ -85,11 +85,16 @@ const toContentObject = (types: Readonly<Record<string, Reader>>): Fields =>
 const discriminatedUnion = (property: string, members: readonly Reader[]): Reader =>
   rawJsonSchema({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
+const plainMessage = optional(describe("`message` without its advice on HTTP, if it has any.", string));
+
 function errorReplySchema(kinds: readonly ErrorKind[]): Reader {
   const members = kinds.map(({ reason, meaning, facts }) =>
     namedSchema(
       `${toPascalCase(reason)}Error`,
-      describe(meaning, reply({ code: integer, reason: stringEnum(reason), message: string, ...facts })),
+      describe(
+        meaning,
+        reply({ code: integer, reason: stringEnum(reason), message: string, plainMessage, ...facts }),
+      ),
     ),
   );
   return reply({ error: namedSchema("ErrorDetails", discriminatedUnion("reason", members)) });

@@ -1,41 +1,32 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { userFacingErrorMessage } from "./error-message.ts";
+import { startWorldForTest } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { type ApiError, userFacingErrorMessage } from "./error-message.ts";
 
-test("API errors shown in the browser omit advice about routes and flags, and keep advice that a shopkeeper can follow", () => {
-  const plain = (message: string, reason = "other") => userFacingErrorMessage({ reason, message });
-  assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
+test("the market's refusals are shown without advice on HTTP, and name the controls of the forms", async (t) => {
+  const world = await startWorldForTest(t);
+  const send = async (method: string, path: string, body: object): Promise<ApiError> => {
+    const headers = { "content-type": "application/json", "idempotency-key": crypto.randomUUID() };
+    const reply = await fetch(world.url + path, { method, headers, body: JSON.stringify(body) });
+    return ((await reply.json()) as { error: ApiError }).error;
+  };
+  const shown = async (...request: Parameters<typeof send>) => userFacingErrorMessage(await send(...request));
+  // Texts of users stay as they are, even if they look like a flag or a field.
+  const name = "Mug --big. `priceMinor`";
+  await send("POST", "/stocks", { name, sku: "M", priceMinor: 100, quantity: 3, requiresShipping: true });
+  await send("POST", "/orders", { name, quantity: 2 });
+  const shortage = await send("POST", "/orders", { name, quantity: 2 });
+  assert.match(shortage.message, /Idempotency-Key/);
+  assert.equal(
+    userFacingErrorMessage(shortage),
+    `Only 1 of "${name}" is in stock, not 2. Ask for fewer, or wait for more.`,
+  );
+  const path = `/stocks/${encodeURIComponent(name)}`;
   assert.match(
-    plain("availableFrom (2027-02-01T09:00:00.000Z) is late"),
-    /^“On sale from” \([^TZ]+\) is late$/,
+    await shown("PATCH", path, { onHand: 1, expected: 3 }),
+    /2 units committed to orders: .* return 1 of the unshipped units, .* “no: (write them off|they are missing at default)”\.$/,
   );
-  assert.equal(plain("There is no such key. `GET /keys` shows them."), "There is no such key.");
-  assert.equal(plain('Which price? Say --column price="A". Or rename it.'), "Which price? Or rename it.");
-  assert.equal(
-    plain('Only 2 of "a --b" are left. Ask for fewer.'),
-    'Only 2 of "a --b" are left. Ask for fewer.',
-  );
-});
-
-test("advice about a return names the choices of its form", () => {
-  const plain = (message: string) => userFacingErrorMessage({ message });
-  assert.equal(
-    plain('Return 1 of the unshipped units with "restock": false and "missingAt": "Köln".'),
-    "Return 1 of the unshipped units with the choice “no: they are missing at Köln”.",
-  );
-  assert.match(
-    plain('Release these with "restock": false, or return units with "restock": false.'),
-    /“Write the units off”.*“no: write them off”/,
-  );
-  assert.equal(
-    plain('Record a return, with the "location" that has them, and "refundMinor": 0 if so.'),
-    "Record a return, with the “Restock” location that has them, and “Refund amount” 0 if so.",
-  );
-});
-
-test("advice to use another subcommand names the job of the import screen", () => {
-  assert.equal(
-    userFacingErrorMessage({ message: "No. Use `bazaar import`. For bins, use `bazaar count`." }),
-    "No. Choose “Edit items” above. For bins, choose “Count the stock” above.",
-  );
+  assert.equal(await shown("PATCH", path, { delta: 1, location: "Pier" }), "There is no location “Pier”.");
+  await send("PATCH", path, { availableFrom: "2099-02-01T09:00:00Z" });
+  assert.match(await shown("POST", "/orders", { name, quantity: 1 }), /Its sale is from [^TZ]*2099[^TZ]*\.$/);
 });

@@ -1,21 +1,48 @@
-/** Rewrites API error messages for display in the browser, and removes advice that only a programmer could follow. */
+/**
+ * Words the API's errors for people in a browser. If the API's own message advises what only a programmer can do, the
+ * error is worded here from its reason and its facts, in the terms of the forms.
+ */
+import { plural } from "../shared/format.ts";
 
-import { termsWith } from "../../market/items/term-declarations.ts";
-import { type ImportJob, importJobLabels } from "./import-questions.ts";
-import { termLabels } from "./term-labels.ts";
 export interface ApiError {
   /** The HTTP status. */
   readonly code?: number;
   readonly reason?: string;
   readonly message: string;
+  readonly plainMessage?: string;
 }
+
+/** The facts that the wordings use. Each reason has only some. */
+type Facts = Partial<
+  Record<"name" | "location" | "why" | "by" | "availableFrom" | "availableUntil", string> &
+    Record<"order" | "requested" | "available" | "held" | "committed", number>
+>;
 
 const unknownOutcomeMessage = "It is not known whether this was done. Try again: it will not be done twice.";
 export const apiKeyRefusedMessage =
   "The market does not accept this key. Check that it is complete, and was not revoked.";
 const busyMessage = "The market does not answer at the moment. Try again in a few seconds.";
 
-const messagesByReason: Readonly<Record<string, string>> = {
+/** Says how to write off units that a count has found missing. Other shortages need no wording of their own. */
+function missingUnitsText(facts: Facts): string | undefined {
+  const { name, location, requested = 0, available = 0, held = 0, committed } = facts;
+  if (committed === undefined) return undefined;
+  const choice = location === undefined ? "write them off" : `they are missing at ${location}`;
+  return [
+    `The stock of “${name}”${location === undefined ? "" : ` at ${location}`} cannot fall by ${requested}: it has ${plural(available, "unit")} free.`,
+    held > 0 &&
+      `It has ${plural(held, "unit")} in holds: release these with “Write the units off”. To write off only some, pause offers to waiting lists, release the holds, and count again.`,
+    committed > 0 &&
+      `It has ${plural(committed, "unit")} committed to orders: record the parcels that have left, or return ${Math.min(committed, requested - available)} of the unshipped units, or just enough bundles that contain them, with the choice “no: ${choice}”.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+const localTime = (word: string, time: string | undefined): string =>
+  time === undefined ? "" : ` ${word} ${new Date(time).toLocaleString()}`;
+
+const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => string | undefined)>> = {
   unavailable: `${busyMessage} If Bazaar is being upgraded, try again once that is finished.`,
   "too-many-requests": busyMessage,
   "outcome-unknown": unknownOutcomeMessage,
@@ -27,44 +54,35 @@ const messagesByReason: Readonly<Record<string, string>> = {
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "purchase-changed":
     "This purchase has had a refund, an exchange, a correction or a payout meanwhile, so this was not saved. Close the dialog, and check its figures.",
+  "order-changed":
+    "This order has changed since you saw it, so this was not saved. Close the dialog, and check the order.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
+  "insufficient-stock": missingUnitsText,
+  "not-on-sale": ({ name, availableFrom, availableUntil }) =>
+    `“${name}” is not on sale now. Its sale is${localTime("from", availableFrom)}${localTime("until", availableUntil)}.`,
+  "already-cancelled": ({ order }) =>
+    `Order ${order} was cancelled before, so nothing of it is to be shipped or returned.`,
+  "write-off-too-large": ({ location, requested, available = 0 }) =>
+    `${location} has ${plural(available, "unit")} on hand, so ${requested} cannot be missing there.`,
+  "not-at-location": ({ name, location, requested, available }) =>
+    `The parcel takes ${requested} of “${name}” from ${location}, which has only ${available} on hand. If the units did lie there, count that shelf first.`,
+  "parts-mismatch": "The units that this parcel takes have changed. Load the page again.",
+  "fulfillment-returned":
+    "Returned units count against this fulfillment, so it cannot be undone. If they left in a parcel that is not recorded yet, record that one first, and try again. Otherwise record a return for the remaining units, with the “Restock” location that has them, and “Refund amount” 0 if the buyer still gets them.",
+  "item-protected": ({ name, why, by }) =>
+    ({
+      "leaves-sale": `This edit would take “${name}” out of the running sale “${by}”, so that it could be bought without a ticket. End the sale first.`,
+      "loses-terms": `“${name}” would escape the limits or other terms of the product “${by}”. Remove those first.`,
+    })[why ?? ""],
+  "already-waiting": ({ name }) => `This customer waits for “${name}” already, or has its units in a hold.`,
+  "location-not-found": ({ location }) => `There is no location “${location}”.`,
+  "sale-not-found": "There is no such sale.",
+  "key-not-found": "There is no such key.",
+  "webhook-not-found": "There is no such webhook.",
 };
 
-/** Matches text that names a route, a parameter, a header, a flag or a command. */
-const technicalAdvicePattern = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
-
-const formLabelsByField: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    termsWith("kind", "count", "time", "text").map((name) => [name, `“${termLabels[name].label}”`]),
-  ),
-  priceMinor: "the price",
-  opensAt: "“Opens at”",
-};
-
-/** Replaces API field names in a message with the form's labels, and UTC timestamps with local times. */
-const withFormLabels = (message: string): string =>
-  message
-    .replace("say --similar same", "choose “are the same item” above")
-    .replace("say --similar new", "choose “are new items” above")
-    .replace("say --skip-unknown", "choose “skip them” above")
-    .replace(/([Uu])se `bazaar (import|receive|count)`/g, (_, initial: string, command: string) => {
-      const label = importJobLabels[command === "import" ? "edit" : (command as ImportJob)];
-      return `${initial === "U" ? "Choose" : "choose"} “${label}” above`;
-    })
-    .replace('say so with --column location="".', "choose “not read” for that column above.")
-    .replace(/say --new-location .*/, "say above which location it is.")
-    .replace(/, as in --location default.*/, " under “Units without a location lie at” above.")
-    .replace(/"restock": false and "missingAt": "(.*?)"\./, "the choice “no: they are missing at $1”.")
-    .replace('units with "restock": false', "units with the choice “no: write them off”")
-    .replace('"restock": false', "“Write the units off”")
-    .replace(/"location" (that has them, and) "refundMinor":/, "“Restock” location $1 “Refund amount”")
-    .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => formLabelsByField[name] ?? name)
-    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
-
-export function userFacingErrorMessage({ reason = "", message }: ApiError): string {
-  const [first = "", ...others] = withFormLabels(message).split(/(?<=[.?]) (?=[A-Z`])/);
-  return (
-    messagesByReason[reason] ??
-    [first, ...others.filter((sentence) => !technicalAdvicePattern.test(sentence))].join(" ")
-  );
+export function userFacingErrorMessage(error: ApiError): string {
+  const wording = wordingsByReason[error.reason ?? ""];
+  const worded = typeof wording === "function" ? wording(error as Facts) : wording;
+  return worded ?? error.plainMessage ?? error.message;
 }

@@ -22,4 +22,6 @@ test("the item form's edited fields are converted to a request body, with null f
   });
   assert.throws(() => itemChangeBody({ price: "1,234" }, 2), /such as 12\.00/);
   assert.throws(() => itemChangeBody({ options: "42" }, 2), /with a colon/);
+  const swapped = { availableFrom: "2030-01-02T09:00", availableUntil: "2030-01-01T09:00" };
+  assert.throws(() => itemChangeBody(swapped, 2), /end before it begins/);
 });

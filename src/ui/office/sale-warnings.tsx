@@ -55,8 +55,7 @@ export function SaleWarnings(place: Place): JSX.Element | null {
       {shown.map((warning) => (
         <p key={warning.title}>
           <strong class="failure">{warning.title}.</strong> {warning.meaning}{" "}
-          {adviceByKind[warning.kind] ?? warning.advice.replace(" (unitsPerBuyer)", "")}{" "}
-          <Remedy {...warning} {...place} />
+          {adviceByKind[warning.kind] ?? warning.advice} <Remedy {...warning} {...place} />
         </p>
       ))}
     </section>

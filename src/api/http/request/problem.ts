@@ -196,6 +196,7 @@ export const readTimedOut = problem("unavailable", "No replica could answer in t
 export const freshReadTimedOut = problem(
   "unavailable",
   "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",
+  { plainMessage: readTimedOut.message },
 );
 export const noReplicaAnswered = problem(
   "unavailable",

@@ -47,11 +47,12 @@ function shortageMessage(refusal: Shortage): string {
   // If the refusal has no order line, the request was an operator's stock reduction, stocktake or transfer.
   if (line === undefined)
     return `The stock of ${quoteShort(name)}${where} cannot fall by ${requested}: it has ${unitsText(available)} free.${reservedUnitsAdvice(refusal)}`;
-  const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
+  const named = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses`;
+  const item = usedBy === undefined ? named : `${named},`;
   const holds =
     held === undefined ? "" : ` ${held === 1 ? "1 unit is" : `${held} units are`} held, and may come back.`;
   if (isWhole)
-    return `No single location has everything. The closest lacks ${item.replace(/,$/, "")}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
+    return `No single location has everything. The closest lacks ${named}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
   if (available === 0) return `${item} is sold out${where}.${holds}`;
   return `Only ${available} of ${item} ${available === 1 ? "is" : "are"} in stock${where}, not ${requested}. Ask for fewer, or wait for more.${holds}`;
 }
@@ -76,7 +77,18 @@ export const itemRefusals = {
         ),
       ),
       usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
+      committed: optional(
+        describe(
+          "Present if a count or a reduction of the stock was refused: the units that orders have not shipped yet.",
+          integer,
+        ),
+      ),
+      location: optional(describe("With `committed`: the location whose stock was to fall.", string)),
     },
+    values: ({ name, line, requested, available, held, usedBy, reserved, locations }) => ({
+      ...{ name, line, requested, available, held, usedBy },
+      ...(reserved && { ...reserved, location: locations?.[0] }),
+    }),
     message: shortageMessage,
   },
   "no-own-stock": {

@@ -15,7 +15,7 @@ import { parameter, queryInteger } from "../../http/schemas/url.ts";
 import { quote } from "../items/refusals.ts";
 
 const recreateSaleAdvice = (units: number | undefined): string =>
-  `End the sale and create it again with ${units} as its units per buyer (unitsPerBuyer). Buyers who wait lose their places.`;
+  `End the sale and create it again with ${units} as its units per buyer. Buyers who wait lose their places.`;
 
 const changeAdmissionPaceAdvice = (sale: string, pacing: string): string =>
   `Use the sale's page in the back office, or \`bazaar sale pace ${quoteForShell(sale)} --pacing ${pacing}\`. Nobody loses their place.`;

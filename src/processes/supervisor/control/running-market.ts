@@ -106,16 +106,12 @@ export async function requestJsonAsOperator<Data>(
 }
 
 /**
- * Removes advice from an error message that only an HTTP client can follow. The user of a subcommand chooses neither
- * its Idempotency-Key nor its query parameters.
+ * The message of an error reply, without advice that only an HTTP client can follow. The user of a subcommand chooses
+ * neither its Idempotency-Key nor its query parameters.
  */
-export const withoutHttpAdvice = (message: string): string =>
-  message
-    .replace(/ To try again, use a new Idempotency-Key\b.*$/, "")
-    .replace(", or read the last known value with ?consistency=stale", "");
-
-/** The message of an error reply. */
 export async function errorMessageOf(response: Response): Promise<string> {
-  const error = parseJsonObject(await response.text())?.error as { readonly message: string } | undefined;
-  return withoutHttpAdvice(error?.message ?? `The market answered with status ${response.status}.`);
+  const error = parseJsonObject(await response.text())?.error as
+    | Partial<Record<"message" | "plainMessage", string>>
+    | undefined;
+  return error?.plainMessage ?? error?.message ?? `The market answered with status ${response.status}.`;
 }
