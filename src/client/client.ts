@@ -678,8 +678,12 @@ export class BazaarClient {
    * lines instead. See `GET /orders`.
    */
   async exportOrders(options: T.OrderExport = {}): Promise<string> {
+    return await this.#exportCsv("/orders", options);
+  }
+
+  async #exportCsv(path: string, options: object): Promise<string> {
     const { answer } = await this.#api.get(
-      "/orders",
+      path,
       { ...options, format: "csv" },
       { delayMs: exportExtraTimeMs },
     );
@@ -835,6 +839,14 @@ export class BazaarClient {
       { ...options, delivery: name },
       "receive",
     );
+  }
+
+  /**
+   * Export a count sheet as the text of a CSV file. Fill in its column `counted`, and pass it to `countStock`. See
+   * `GET /items`.
+   */
+  async exportCountSheet(options: Pick<T.OrderExport, "decimal"> = {}): Promise<string> {
+    return await this.#exportCsv(`/${await this.resource()}`, { ...options, countSheet: true });
   }
 
   /**

@@ -23,8 +23,8 @@ export const dataSubcommands = {
   }),
   export: subcommand({
     summary:
-      "print all items, orders, payments, taxes or stock movements, or the orders that the replica NAME stores",
-    operands: ["items|orders|payments|taxes|movements|NAME"],
+      "print all items, a count sheet, orders, payments, taxes or stock movements, or the orders that the replica NAME stores",
+    operands: ["items|count-sheet|orders|payments|taxes|movements|NAME"],
     flags: {
       from: text("TIME", "only what happened from this day or time on, such as 2027-03-01"),
       to: text("TIME", "only what happened up to the end of this day, or before this time"),
@@ -46,12 +46,12 @@ export const dataSubcommands = {
         "start with a byte order mark, so that spreadsheets recognise UTF-8 (otherwise some show Käse as KÃ¤se)",
       ),
       raw: toggle(
-        "print texts exactly as clients wrote them; not allowed with `export items` (default: put a ' before texts that a spreadsheet would read as a formula)",
+        "print texts exactly as clients wrote them; not allowed with `items` or `count-sheet` (default: put a ' before texts that a spreadsheet would read as a formula)",
       ),
       data,
     },
     notes: [
-      "NAME is an order replica's name, such as `order-2`, or the word `leader`. `bazaar export order-2` works even while that replica is down. Exporting `items`, `orders`, `payments`, `taxes` or `movements` needs a majority of the order replicas to be running.",
+      "NAME is an order replica's name, such as `order-2`, or the word `leader`. `bazaar export order-2` works even while that replica is down. Exporting `items`, `count-sheet`, `orders`, `payments`, `taxes` or `movements` needs a majority of the order replicas to be running.",
     ],
   }),
   backup: subcommand({

@@ -1,4 +1,4 @@
-/** Implements `export items|orders|payments|taxes|movements`, which prints a whole table of the running market. */
+/** Implements `export items|count-sheet|orders|payments|taxes|movements`, which prints a whole table of the running market. */
 
 import { once } from "node:events";
 import {
@@ -14,6 +14,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 /** The start of each table's URL, to which further parameters are appended. */
 const apiPathByTable: ReadonlyMap<string, string> = new Map([
   ["items", "RESOURCE?"],
+  ["count-sheet", "RESOURCE?countSheet=true&"],
   ["orders", "orders?"],
   ["payments", "orders?payments=true&breakdown=parts&"],
   ["taxes", "orders?payments=true&breakdown=taxes&"],
@@ -30,12 +31,13 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
     throw usageFailure(
       `--through applies only when you export the orders that one replica stores, as in \`export leader\`.`,
     );
-  if (name === "items" && (raw || (from ?? to ?? timeZone) !== undefined))
+  const isOfItems = name === "items" || name === "count-sheet";
+  if (isOfItems && (raw || (from ?? to ?? timeZone) !== undefined))
     throw usageFailure(
-      "--from, --to, --time-zone and --raw do not apply to items, which are exported as they are now, for a later import.",
+      "--from, --to, --time-zone and --raw do not apply to items and count sheets, which are exported as they are now, for a later import.",
     );
-  if (format !== "csv" && (name === "payments" || name === "taxes" || timeZone !== undefined))
-    throw usageFailure("Payments, taxes and --time-zone need CSV. Leave out --format.");
+  if (format !== "csv" && (["payments", "taxes", "count-sheet"].includes(name) || timeZone !== undefined))
+    throw usageFailure("Payments, taxes, count sheets and --time-zone need CSV. Leave out --format.");
   const zone = parseTimeZoneFlag(timeZone);
   const since = from === undefined ? undefined : parseTimeFlag("from", from, zone);
   const until = to === undefined ? undefined : parseTimeFlag("to", to, zone);
@@ -56,7 +58,7 @@ export async function exportTable(flags: FlagsOf<"export">, name: string): Promi
     throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   const { stdout } = process;
   // Item exports already begin with a byte order mark.
-  if (bom && name !== "items") stdout.write("\ufeff");
+  if (bom && !isOfItems) stdout.write("\ufeff");
   try {
     for await (const chunk of response.body) if (!stdout.write(chunk)) await once(stdout, "drain");
   } catch {

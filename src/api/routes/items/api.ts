@@ -9,7 +9,7 @@ import { csvStyleParameters, withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators, allowVisitors, callerAudience } from "../../http/request/caller.ts";
 import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
-import { itemNotFound } from "../../http/request/problem.ts";
+import { itemNotFound, malformed } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { replySchemasByMediaType, route } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
@@ -17,6 +17,7 @@ import { describe, optional, readValue } from "../../http/schemas/reader.ts";
 import { boolean, data, integer, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, freshnessParameters, parseDigits } from "../../http/schemas/url.ts";
+import { countSheet, countSheetParameter } from "./count-sheet.ts";
 import { exportItems } from "./export-items.ts";
 import { itemChangeBody, newItemBody } from "./item-body.ts";
 import { addItem, changeItem } from "./item-changes.ts";
@@ -83,9 +84,12 @@ export const api = featureApi({
   routes: [
     withExport(
       listItemsRoute,
-      { decimal: csvStyleParameters.decimal },
-      exportItems,
+      { decimal: csvStyleParameters.decimal, countSheet: countSheetParameter },
+      (reads, renderer, options, market) =>
+        options.countSheet ? countSheet(reads, options) : exportItems(reads, renderer, options, market),
       allowOperators("read", "stock"),
+      (options) =>
+        options.countSheet && options.format !== "csv" ? malformed("countSheet needs format=csv") : undefined,
     ),
     route("POST /{items}", {
       summary: "Add an item.",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { BazaarClient } from "../../../client/client.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 
 test("an export spreads items with many locations over several turns of the event loop, and omits none", async (t) => {
@@ -14,4 +15,36 @@ test("an export spreads items with many locations over several turns of the even
     assert.deepEqual(parts.flat(), names);
     assert.ok(Math.max(...parts.map(({ length }) => length)) < 10, format);
   }
+});
+
+test("a count sheet lists each shelf, keeps users' text as text, and comes back without a question", async (t) => {
+  const { ok, add, world } = await shopFor(t);
+  await ok("POST /locations", { name: "@north" });
+  await add("=Mug", {
+    sku: "00424",
+    locations: ["default", "@north"].map((name) => ({ name, quantity: 5 })),
+  });
+  await add("Cup; small", { quantity: 0 });
+  await ok("POST /stocks", { name: "Set", priceMinor: 1, uses: [{ name: "=Mug", units: 2 }] });
+  const client = new BazaarClient({ url: world.url });
+  t.after(() => client.close());
+
+  const sheet = await client.exportCountSheet();
+  assert.deepEqual(sheet.replace("\ufeff", "").split("\r\n"), [
+    "sku,name,location,counted",
+    "00424,'=Mug,default,",
+    "00424,'=Mug,'@north,",
+    ',"Cup; small",default,',
+    "",
+  ]);
+  for (const [decimal, count] of [
+    ["point", 7],
+    ["comma", 9],
+  ] as const) {
+    const filled = (await client.exportCountSheet({ decimal })).replace(/(?<=[,;])(?=\r\n)/g, `${count}`);
+    const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });
+    assert.partialDeepStrictEqual(body, { data: { changed: 2, warningCount: 0, problemCount: 0 } });
+    assert.equal((await ok("GET /stocks/=Mug")).quantity, 2 * count);
+  }
+  assert.equal((await world.get("/stocks?format=jsonl&countSheet=true")).body.error?.reason, "malformed");
 });

@@ -1,0 +1,27 @@
+/** Exports a count sheet: staff fill in its last column at the shelves, and import it as a count. */
+
+import { defaultLocation, stockByLocation } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { TableReads } from "../../http/exports/table-reads.ts";
+import { parameter, queryBoolean } from "../../http/schemas/url.ts";
+import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
+
+export const countSheetParameter = parameter(
+  "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location` and an empty `counted`. Fill it in, and import it with `job=count`.",
+  queryBoolean,
+);
+
+/** An item that was never stocked is listed at `default`, so that units which are found can be entered. */
+function countedLocations(item: ItemRow): readonly string[] {
+  if (item.links?.hasNoStock) return [];
+  const stocked = stockByLocation(item).map(({ location }) => location);
+  return stocked.length > 0 ? stocked : [defaultLocation];
+}
+
+export async function* countSheet(reads: TableReads, style: CsvStyle): AsyncGenerator<string, void> {
+  const formatLine = csvLineFormatter(0, style);
+  const linesOf = (item: ItemRow): readonly string[] =>
+    countedLocations(item).map((location) => formatLine([item.sku, item.name, location, undefined]));
+  yield byteOrderMark + formatLine(["sku", "name", "location", "counted"]);
+  for await (const items of reads.items()) yield items.flatMap(linesOf).join("");
+}
