@@ -1,11 +1,13 @@
 /** Tests importing and exporting item files on a real market, including imports during which processes are killed. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { root } from "../../scripts/check.ts";
 import {
   buildWorkbook,
   numericCell,
@@ -13,6 +15,7 @@ import {
 } from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import { writeShop } from "../../src/cli/new-shop/shop-files.ts";
 import { BazaarClient } from "../../src/client/client.ts";
+import { quoteForShell } from "../../src/lib/quote-for-shell.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
@@ -59,6 +62,36 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
   const wrong = await sharedMarket().run("import", writeTestFile("wrong.csv", "name,price\nA,1\nB,x\n"));
   assert.equal(wrong.code, 1);
   assert.match(wrong.stderr, /Nothing was imported\.\n +line 3: The price "x" is not a number\./);
+});
+
+test("a count sheet from `export` comes back, and a dry run lists each value before and after", async () => {
+  await runSubcommand(
+    "import",
+    writeTestFile("pots.csv", "name,sku,price,quantity\nPot,P-1,1,20\nPan,P-2,1,4\n"),
+  );
+  const sheet = await runSubcommand("export", "count-sheet");
+  const filled = sheet.replace("P-1,Pot,default,", "$&19").replace("P-2,Pan,default,", "$&1");
+  assert.match(
+    await runSubcommand("count", writeTestFile("sheet.csv", filled), "--dry-run"),
+    /^line \d+: changed Pan: onHand at default 4 -> 1\nline \d+: changed Pot: onHand at default 20 -> 19\n0 added, 2 changed/,
+  );
+});
+
+test("`receive` asks a person on a terminal about an unknown unit, and only warns a script", {
+  skip: process.platform !== "linux" && "needs Linux, for the program `script`",
+}, async () => {
+  await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
+  const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
+  const onTerminal = (...more: readonly string[]) => {
+    const command = [process.execPath, join(root, "bin/bazaar.mjs"), "receive", ...words, ...more];
+    const line = [...command, "--data", sharedMarket().data].map(quoteForShell).join(" ");
+    return spawnSync("script", ["-qec", line, "/dev/null"], { encoding: "utf8" });
+  };
+  assert.match(await runSubcommand("receive", ...words), /^warning: .*Tray/m);
+  const asked = onTerminal();
+  const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
+  assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
+  assert.equal(onTerminal("--answer", answer).status, 0);
 });
 
 test("`export` writes orders, payments and taxes in a time zone, with decimal commas, and texts as typed", async (t) => {

@@ -1,5 +1,6 @@
 /** Tests in a real browser that nobody types or guesses in the back office what the market knows. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
 import {
@@ -264,8 +265,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await assertAccessible(page, "the question about a location");
     assert.equal(await main.locator("option", { hasText: "a new location" }).count(), 0);
     await box("The location “St. Mary” is").selectOption("the existing north");
-    await main.getByText("choose “skip them” above").waitFor();
-    await box("Unknown items").selectOption("skip them");
+    await main.getByRole("button", { name: /skip/i }).click();
     await main.getByText("1 unknown item skipped").click();
     await main.getByText("Line 3: Quill").waitFor();
     await click("Import");
@@ -294,8 +294,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
   await t.test("a delivery needs a name, and is added once", async () => {
     const preview = async (): Promise<void> => {
       await startImport("Edit items", "name,Qty Received\nNib,5\n");
-      await main.getByText("choose “Receive a delivery” above").waitFor();
-      await choose("Receive a delivery");
+      await main.getByRole("button", { name: /delivery/i }).click();
       await main.getByText("Name the delivery above").waitFor();
       await page.getByLabel("Name of the delivery").pressSequentially("DN 7");
       await box("Units without a location lie at").selectOption("north");
@@ -327,6 +326,50 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       assert.equal((await api("GET", "items/Cup")).quantity, 93);
     },
   );
+
+  await t.test(
+    "a button reads an unknown column as the sku, and a doubtful unit is asked about",
+    async () => {
+      await startImport("Receive a delivery", "Acme Part #,Description,Qty,Unit\nCUP-1,Beaker,2,Tray\n");
+      await page.getByLabel("Name of the delivery").fill("DN 8");
+      await box("Units without a location lie at").selectOption("default");
+      const asSku = main.getByRole("button", { name: /Acme Part #/ });
+      await asSku.waitFor();
+      await assertAccessible(page, "the question about a column");
+      await asSku.click();
+      await main.getByRole("group", { name: /Tray/ }).getByRole("radio").check();
+      await main.getByRole("row", { name: "Cup On hand at default 93 95" }).waitFor();
+      assert.equal(await box("Acme Part #").inputValue(), "sku");
+    },
+  );
+
+  await t.test(
+    "the preview begins with the largest relative change, and names the ignored columns",
+    async () => {
+      await startImport("Edit items", "SKU,Price,Supplier\nCUP-1,13.00,Acme\nBT-42,4.10,Acme\n");
+      await main.getByText("Ignored columns: Supplier.").waitFor();
+      const rows = await main
+        .getByRole("group", { name: "Changed values" })
+        .locator("tbody tr")
+        .allInnerTexts();
+      assert.deepEqual(
+        rows.map((row) => row.replace(/[^\w.]+/g, " ")),
+        ["Lace Price 12.50 4.10 3", "Cup Price 12.50 13.00 2"],
+      );
+      await assertAccessible(page, "the changed values");
+    },
+  );
+
+  await t.test("the office exports a count sheet, which comes back without a question", async () => {
+    await open("/import");
+    await choose("Count the stock");
+    const [file] = await Promise.all([page.waitForEvent("download"), click("Export a count sheet")]);
+    const sheet = readFileSync(await file.path(), "utf8");
+    await startImport("Count the stock", sheet.replace("CUP-1,Cup,default,", "$&91"));
+    await click("Import");
+    await told("1 changed");
+    assert.equal((await api("GET", "items/Cup")).quantity, 91);
+  });
 
   await t.test("an item's page shows who changed its price, also after many orders", async () => {
     const { id } = await add("Vase", { priceMinor: 1_200, quantity: 100 });

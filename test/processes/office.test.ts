@@ -109,7 +109,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       await told("3 items added");
       await show("Import");
       await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
-      await page.getByRole("alert").getByText("say what each column has").waitFor();
+      await page.getByRole("alert").getByText("cannot be read until").waitFor();
       for (const [column, heading] of Object.entries({ name: "Dings", price: "Teuer", quantity: "Viele" }))
         await page.getByRole("combobox", { name: heading, exact: true }).selectOption(column);
       await row(/Wax.*€6\.90 12/).waitFor();
@@ -414,7 +414,7 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
   await t.test("the import preview shows that a changed Shopify file would rename a product", async () => {
     await show("Import");
     await importFile(shopifyExportCsv.replace("Runner", "Racer"));
-    await row(/^Runner.*42 Variant of the product: Racer/).waitFor();
+    await row(/^Runner.*42 Variant of the product Runner Racer/).waitFor();
   });
 
   await t.test(

@@ -5,7 +5,6 @@
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import type { Choice } from "../../api/imports/findings/file-problem.ts";
 import { parseUserColumnMapping } from "../../api/imports/interpret/columns/user-column-mapping.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
 import {
@@ -19,12 +18,7 @@ import { withAccessTo } from "../../lib/command-line/root-access.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
-
-interface Problem {
-  readonly line?: number | undefined;
-  readonly problem: string;
-  readonly choices?: readonly Choice[];
-}
+import { answersOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
 
 interface DeliveryResult {
   readonly name: string;
@@ -40,7 +34,7 @@ interface ImportResult {
   readonly unchanged: number;
   readonly keptStocks: number;
   readonly problemCount: number;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly Finding[];
   /** The optional fields, starting with this one, are absent if the market runs an older version of Bazaar. */
   readonly format?: string;
   readonly sheet?: string;
@@ -50,7 +44,11 @@ interface ImportResult {
   readonly unknownCount?: number;
   readonly unknownItems?: readonly { readonly line: number; readonly name?: string; readonly sku?: string }[];
   readonly warningCount?: number;
-  readonly warnings?: readonly { readonly line?: number; readonly warning: string }[];
+  readonly warnings?: readonly Finding[];
+  readonly previewCount?: number;
+  readonly preview?: readonly Readonly<
+    Record<"line" | "name" | "field" | "location" | "before" | "after", unknown>
+  >[];
   readonly columns?: Readonly<Record<string, string>>;
   readonly changes: readonly {
     readonly line: number;
@@ -74,21 +72,50 @@ async function readImportFile(path: string): Promise<Uint8Array<ArrayBuffer>> {
   throw usageFailure(`${path} is empty.`);
 }
 
-const formatChoice = ({ answer, label, units }: Choice): string =>
-  `  --answer ${quoteForShell(answer)}  ${label}${units === undefined ? "" : `: ${units} units`}`;
+const formatAnswer = ({ value = "", label, units }: Remedy): string =>
+  `  --answer ${quoteForShell(value)}  ${label}${units === undefined ? "" : `: ${units} units`}`;
 
-function formatProblems(problems: readonly Problem[], count: number): readonly string[] {
-  const lines = problems.flatMap(({ line, problem, choices = [] }) => [
-    `${line === undefined ? "" : `line ${line}: `}${problem}`,
-    ...choices.map(formatChoice),
+/** The sentences of a finding name the flags of its remedies, except for answers, which are listed below them. */
+function formatFindings(
+  findings: readonly Finding[],
+  count: number,
+  prefix = "",
+  takesAnswers = true,
+): string[] {
+  const lines = findings.flatMap((finding) => [
+    `${prefix}${finding.line === undefined ? "" : `line ${finding.line}: `}${finding.problem ?? finding.warning}`,
+    ...(takesAnswers ? answersOf(finding).map(formatAnswer) : []),
   ]);
-  return count > problems.length ? [...lines, `and ${count - problems.length} more`] : lines;
+  return count > findings.length ? [...lines, `${prefix}and ${count - findings.length} more`] : lines;
 }
 
-/** Formats a field and its new value. `null` means that the field is removed. */
-function formatFieldChange([field, value]: readonly [string, unknown]): string {
-  const isTime = typeof value === "number" && termKindOf(field) === "time";
-  return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;
+const formatValue = (field: string, value: unknown): unknown =>
+  typeof value === "number" && termKindOf(field) === "time"
+    ? new Date(value).toISOString()
+    : (value ?? "none");
+
+/** Lists each changed value of an existing item, and then the new items. An older market sends only the new values. */
+function formatChanges({
+  preview,
+  previewCount = 0,
+  changes,
+  added,
+  changed,
+}: ImportResult): readonly string[] {
+  const values = (preview ?? []).map(({ line, name, field, location, before, after }) => {
+    const [from, to] = [before, after].map((value) => formatValue(`${field}`, value));
+    return `line ${line}: changed ${name}: ${field}${location === undefined ? "" : ` at ${location}`} ${from} -> ${to}`;
+  });
+  const rows = changes
+    .filter(({ kind }) => preview === undefined || kind === "added")
+    .map(({ line, name, kind, values: { terms, ...others } }) => {
+      const all = Object.entries({ ...others, ...terms }).filter(
+        ([field, value]) => field !== "name" || value !== name,
+      );
+      return `line ${line}: ${kind} ${name}: ${all.map(([field, value]) => `${field} ${formatValue(field, value)}`).join(", ")}`;
+    });
+  const more = added + (preview ? previewCount : changed) - values.length - rows.length;
+  return [...values, ...rows, ...(more > 0 ? [`and ${more} more`] : [])];
 }
 
 function formatDelivery(
@@ -102,21 +129,14 @@ function formatDelivery(
   return `the delivery ${JSON.stringify(name)} ${effect}${skippedUnits > 0 ? rest : ""}`;
 }
 
-function formatResult(outcome: ImportResult, dryRun: boolean): string {
-  const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
+function formatResult(outcome: ImportResult, dryRun: boolean, takesAnswers: boolean): string {
+  const { added, changed, unchanged, keptStocks, encoding, example, ignoredColumns } = outcome;
   const { warnings = [], warningCount = 0, columns = {} } = outcome;
   const { format = "table", sheet, skipped = 0, addedLocations = [], unknownItems = [] } = outcome;
-  const lines = changes.map(({ line, name, kind, values: { terms, ...values } }) => {
-    const all = Object.entries({ ...values, ...terms }).filter(
-      ([field, value]) => field !== "name" || value !== name,
-    );
-    return `line ${line}: ${kind} ${name}: ${all.map(formatFieldChange).join(", ")}`;
-  });
-  const shown = dryRun ? lines : [];
-  if (dryRun && added + changed > lines.length) shown.push(`and ${added + changed - lines.length} more`);
+  const shown = dryRun ? [...formatChanges(outcome)] : [];
   const unknown = unknownItems.map(({ line, name, sku }) => ({ line, problem: JSON.stringify(sku ?? name) }));
   shown.push(
-    ...formatProblems(unknown, outcome.unknownCount ?? 0).map((line) => `unknown item: ${line}`),
+    ...formatFindings(unknown, outcome.unknownCount ?? 0, "unknown item: "),
     `${added} added, ${changed} changed, ${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped` : ""}${dryRun ? ": a dry run, nothing was imported" : ""}`,
   );
   if (outcome.delivery && outcome.problemCount === 0) shown.push(formatDelivery(outcome.delivery, dryRun));
@@ -139,8 +159,7 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
     .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
   if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
   if (ignoredColumns.length > 0) shown.push(`ignored columns: ${ignoredColumns.join(", ")}`);
-  const warned = warnings.map(({ line, warning }) => ({ line, problem: warning }));
-  shown.push(...formatProblems(warned, warningCount).map((line) => `warning: ${line}`));
+  shown.push(...formatFindings(warnings, warningCount, "warning: ", takesAnswers));
   return `${shown.join("\n")}\n`;
 }
 
@@ -148,13 +167,13 @@ function formatResult(outcome: ImportResult, dryRun: boolean): string {
 function fileFailure(
   code: ExitCode,
   outcome: string,
-  problems: readonly Problem[],
+  problems: readonly Finding[],
   count: number,
 ): CommandFailure {
-  const advice = problems.some(({ choices }) => choices)
+  const advice = problems.some((problem) => answersOf(problem).length > 0)
     ? " Repeat the command, and add one --answer for each question."
     : "";
-  return new CommandFailure(code, outcome + advice, formatProblems(problems, count));
+  return new CommandFailure(code, outcome + advice, formatFindings(problems, count));
 }
 
 /** Sends the file to the market, and prints the result. `own` has the query parameters that `flags` do not cover. */
@@ -177,10 +196,14 @@ export async function importFile(
   const query = new URLSearchParams();
   for (const [name, values] of Object.entries(parameters))
     for (const value of [values ?? []].flat()) if (value !== false) query.append(name, String(value));
-  const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {
-    method: "POST",
-    body: await readImportFile(path),
-  });
+  const body = await readImportFile(path);
+  const send = (more: string): Promise<Response> =>
+    requestAsOperator(flags.data, `RESOURCE/import?${query}${more}`, { method: "POST", body });
+  // A person is asked every question. A script is only warned about those that version 0.9 did not ask.
+  const asks = own.job !== undefined && process.stdout.isTTY;
+  let response = await send(asks ? "&ask=true" : "");
+  // A market that still runs 0.9 does not know the parameter. Any other malformed request is refused again.
+  if (asks && response.status === 400) response = await send("");
   if (!response.ok) {
     const reply = (await response
       .clone()
@@ -191,7 +214,11 @@ export async function importFile(
     throw fileFailure(exitCodes.failure, "Nothing was imported.", problems, problemCount);
   }
   const { data: outcome } = (await response.json()) as { data: ImportResult };
-  process.stdout.write(flags.json ? `${JSON.stringify(outcome)}\n` : formatResult(outcome, flags["dry-run"]));
+  process.stdout.write(
+    flags.json
+      ? `${JSON.stringify(outcome)}\n`
+      : formatResult(outcome, flags["dry-run"], own.job !== undefined),
+  );
   const { problems, problemCount } = outcome;
   if (problemCount === 0) return exitCodes.ok;
   throw fileFailure(exitCodes.verification, "The file cannot be imported.", problems, problemCount);
@@ -201,6 +228,14 @@ export async function run(
   flags: FlagValues<typeof importSubcommands.import.flags>,
   [path = ""]: readonly string[],
 ): Promise<ExitCode> {
-  const { "set-stock": setStock, delivery, similar } = flags;
-  return await importFile(path, flags, { setStock, delivery, similar });
+  const { "set-stock": setStock, delivery, similar, answer } = flags;
+  // With --set-stock or --delivery, one file changes items and stock, which no job does.
+  const isEdit = !setStock && delivery === undefined;
+  if (!isEdit && answer.length > 0)
+    throw usageFailure(
+      "--answer cannot be combined with --set-stock or --delivery.",
+      "Use `bazaar count` or `bazaar receive`.",
+    );
+  const job = isEdit && (process.stdout.isTTY || answer.length > 0) ? "edit" : undefined;
+  return await importFile(path, flags, { job, answer, setStock, delivery, similar });
 }

@@ -62,6 +62,7 @@ export const importSubcommands = {
     summary: "add and update items from a spreadsheet or a shop system's export; imports all rows or none",
     operands: ["FILE"],
     flags: {
+      answer,
       ...fileFlags,
       similar: choice(
         similarRowModes,

@@ -2,28 +2,31 @@
  * The screen that edits items, receives a delivery or counts the stock from a file. It asks for the job first, previews
  * the import, and refreshes the preview when an option or an answer changes.
  */
-import type { JSX, TargetedEvent } from "preact";
+import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
+import { termKindOf } from "../../market/items/term-declarations.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
-import { userFacingErrorMessage } from "../model/error-message.ts";
-import {
-  type ImportJob,
-  type ImportQuestion,
-  importJobLabels,
-  withAnswer,
-  withAsked,
-} from "../model/import-questions.ts";
+import { subjectOf } from "../model/file-choices.ts";
 import { formatInteger, plural } from "../shared/format.ts";
-import { useAsyncData } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
+import { type Controls, FileField, FindingList, QuestionFields, ReviewedFile } from "./file-findings.tsx";
+import { useFilePreview } from "./file-preview.ts";
 import { itemFieldLabels } from "./item-form.tsx";
-import { type Api, RequestRefusedError, useApiGet, useOffice } from "./office.ts";
-import { Badge, DataTable, DescriptionList, Heading, WhenLoaded } from "./pieces.tsx";
+import { type Api, useApiGet, useOffice } from "./office.ts";
+import { DataTable, DescriptionList, ExportButton, Heading } from "./pieces.tsx";
 
 type ImportPlan = Api["Imported"];
 type PlannedChange = ImportPlan["changes"][number];
+type ChangedValue = NonNullable<ImportPlan["preview"]>[number];
 type StringsByName = Readonly<Record<string, string>>;
+
+const importJobLabels = {
+  edit: "Edit items",
+  receive: "Receive a delivery",
+  count: "Count the stock",
+} as const;
+type ImportJob = keyof typeof importJobLabels;
 
 /** What a column can be read as. The API takes these names as well as its own, such as `max-per-order`. */
 const columnLabels: StringsByName = {
@@ -48,57 +51,36 @@ const camelCase = (name: string): string =>
 const columnRank = (name: string): number => (/^(name|sku|price|quantity|location)/.test(name) ? 0 : 1);
 /** Further columns of a file are folded away. */
 const shownColumnsMax = 8;
-/** The largest file that the market accepts for an import. */
-const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
-const remarkText = (line: number | undefined, message: string): string =>
-  (line === undefined ? "" : `Line ${line}: `) + userFacingErrorMessage({ message });
-
-/** Shows all choices at once, so that their totals can be compared. None is preselected. */
-function Question(props: { question: ImportQuestion; choose(answer: string): void }): JSX.Element {
-  const { id, line, problem, choices = [], answer: chosen } = props.question;
+/** The values of existing items that would change, in the market's order: the largest relative changes come first. */
+function ChangedValues({ plan: { preview = [], previewCount = 0 } }: { plan: ImportPlan }): JSX.Element {
+  const { money } = useOffice();
+  const label = ({ field, location }: ChangedValue): string =>
+    field === "onHand" ? `On hand at ${location}` : columnLabel(field === "priceMinor" ? "price" : field);
+  const show = (field: string, value: ChangedValue["before"]): string => {
+    if (typeof value === "boolean") return value ? "yes" : "no";
+    if (typeof value !== "number") return value ?? "none";
+    if (termKindOf(field) === "time") return formatDateTime(new Date(value).toISOString());
+    return field === "priceMinor" ? money(value) : formatInteger(value);
+  };
   return (
-    <fieldset class="question">
-      <legend>{remarkText(line, problem)}</legend>
-      {choices.map(({ answer, label, units }) => (
-        <label key={answer}>
-          <input type="radio" name={id} checked={answer === chosen} onChange={() => props.choose(answer)} />
-          {units === undefined ? label : `${label}: ${plural(units, "unit")}`}
-        </label>
-      ))}
-    </fieldset>
+    <>
+      <DataTable<ChangedValue>
+        label="Changed values"
+        rows={preview}
+        empty=""
+        columns={[
+          ["Item", ({ name }) => name],
+          ["Value", label],
+          ["Before", ({ field, before }) => show(field, before)],
+          ["After", ({ field, after }) => <strong>{show(field, after)}</strong>],
+          ["Line", ({ line }) => line, "number extra"],
+        ]}
+      />
+      {previewCount > preview.length && <p>… and {plural(previewCount - preview.length, "more value")}.</p>}
+    </>
   );
-}
-
-function ImportProblemList({ plan }: { readonly plan: ImportPlan }): JSX.Element {
-  const remark = (tone: string, line: number | undefined, message: string): JSX.Element => (
-    <li class={tone}>{remarkText(line, message)}</li>
-  );
-  const more = plan.problemCount + plan.warningCount - plan.problems.length - plan.warnings.length;
-  return (
-    <ul class="remarks">
-      {plan.problems.map(({ line, problem }) => remark("bad", line, problem))}
-      {plan.warnings.map(({ line, warning }) => remark("", line, warning))}
-      {more > 0 && <li>… and {formatInteger(more)} more.</li>}
-    </ul>
-  );
-}
-
-/**
- * Describes how an imported row changes an existing item. A price change is left out, because the preview shows it
- * separately.
- */
-function nonPriceChangesText({ kind, values }: PlannedChange): string {
-  if (kind === "added") return "";
-  return Object.entries(values)
-    .filter(([name]) => name !== "priceMinor")
-    .map(([name, value]) => {
-      const label = columnLabel(name.replace(/^delta/, "Units added"));
-      const isTime = name.startsWith("available") && typeof value === "number";
-      return `${label}: ${isTime ? formatDateTime(new Date(value).toISOString()) : (value ?? "none")}`;
-    })
-    .join("; ");
 }
 
 function deliveryText(
@@ -116,15 +98,17 @@ function deliveryText(
 function ImportPreview(props: {
   plan: ImportPlan;
   lacksLocation: boolean;
+  controls: Controls;
   carryOut(): Promise<void>;
 }): JSX.Element {
-  const { plan, lacksLocation, carryOut } = props;
+  const { plan, lacksLocation, controls, carryOut } = props;
   const { money } = useOffice();
   const { added, changed, problemCount, keptStocks, unknownItems, unknownCount = 0 } = plan;
   const units = ({ values }: PlannedChange): string => {
     const all = Object.entries(values).flatMap(([key, each]) => (/^quantity/.test(key) ? Number(each) : []));
     return all.length > 0 ? formatInteger(sum(all)) : "";
   };
+  const newItems = plan.changes.filter(({ kind }) => kind === "added");
   const isPossible = problemCount === 0 && added + changed > 0 && !lacksLocation && !plan.doubtfulLocations;
   return (
     <Section
@@ -163,7 +147,8 @@ function ImportPreview(props: {
           their stock, choose “{importJobLabels.receive}” or “{importJobLabels.count}” above.
         </p>
       )}
-      <ImportProblemList plan={plan} />
+      <FindingList findings={plan.problems} count={problemCount} tone="bad" controls={controls} />
+      <FindingList findings={plan.warnings} count={plan.warningCount} controls={controls} />
       {unknownItems && (
         <details>
           <summary>{plural(unknownCount, "unknown item")} skipped</summary>
@@ -174,96 +159,60 @@ function ImportPreview(props: {
           </ul>
         </details>
       )}
-      <DataTable<PlannedChange>
-        label="The first changes"
-        rows={plan.changes}
-        empty={problemCount > 0 ? "" : "The file changes nothing."}
-        columns={[
-          [
-            "Item",
-            (row) => (
-              <>
-                {row.name}
-                <small>{nonPriceChangesText(row)}</small>
-              </>
-            ),
-          ],
-          ["Line", ({ line }) => line, "number extra"],
-          ["Change", ({ kind }) => <Badge status={kind} />, "plain"],
-          ["Price", ({ values }) => "priceMinor" in values && money(Number(values.priceMinor)), "number"],
-          ["Units", units, "number"],
-        ]}
-      />
+      {plan.ignoredColumns.length > 0 && <p>Ignored columns: {plan.ignoredColumns.join(", ")}.</p>}
+      {added + changed + problemCount === 0 && <p class="empty">The file changes nothing.</p>}
+      {Boolean(plan.previewCount) && <ChangedValues plan={plan} />}
+      {newItems.length > 0 && (
+        <DataTable<PlannedChange>
+          label="The first new items"
+          rows={newItems}
+          empty=""
+          columns={[
+            ["New item", ({ name }) => name],
+            ["Line", ({ line }) => line, "number extra"],
+            ["Price", ({ values }) => "priceMinor" in values && money(Number(values.priceMinor)), "number"],
+            ["Units", units, "number"],
+          ]}
+        />
+      )}
     </Section>
   );
 }
 
-/** `sending` holds the latest upload, which may be that of another job or file. */
-function FileImport(props: {
-  job: ImportJob;
-  file: File;
-  sending: { current: Promise<unknown> };
-}): JSX.Element {
-  const { job, file, sending } = props;
-  const { request, done, go } = useOffice();
-  const [settings, setSettings] = useState<StringsByName>({ job });
-  const [delivery, setDelivery] = useState("");
-  const [questions, setQuestions] = useState<readonly ImportQuestion[]>([]);
-  const [assigned, setAssigned] = useState<StringsByName>({});
-  const [columns, setColumns] = useState<StringsByName>();
-  const [headings, setHeadings] = useState<readonly string[]>([]);
-  // Headings keep their places, so that no menu moves while the user chooses.
-  const addHeadings = (more: readonly string[]): void =>
-    setHeadings((all) => [...new Set([...all, ...more])]);
-  // For each doubtful location of the file: "" until it is answered, then "new", or "=" and an existing location.
-  const [locationAnswers, setLocationAnswers] = useState<ReadonlyMap<string, string>>(new Map());
+/** What the previews have found so far. It stays while the next one loads, so that no menu moves while the user chooses. */
+interface Found {
+  columns?: StringsByName;
+  readonly headings: Set<string>;
+  readonly doubtfulLocations: Set<string>;
+}
+
+function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJob): void }): JSX.Element {
+  const { job, file, chooseJob } = props;
+  const { done, go } = useOffice();
+  const preview = useFilePreview<ImportPlan>(
+    `items/import?job=${job}&`,
+    file,
+    job === "receive" ? "delivery" : undefined,
+  );
   const { data: locations } = useApiGet<readonly Api["Location"][]>("locations");
-  const query = new URLSearchParams([
-    ...Object.entries(settings).filter(([, value]) => value !== ""),
-    ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
-  ]);
-  for (const { answer } of questions) if (answer) query.append("answer", answer);
-  if (job === "receive") query.set("delivery", delivery.trim());
-  const lacksName = query.get("delivery") === "";
-  for (const [name, answer] of locationAnswers)
-    if (answer === "new") query.append("newLocation", name);
-    else if (answer !== "") query.append("sameLocation", name + answer);
-  const latestQuery = useRef("");
-  latestQuery.current = `${query}`;
-  const send = async (dryRun: boolean): Promise<ImportPlan> => {
-    const path = `items/import?dryRun=${dryRun}&${query}`;
-    // Wait for the previous upload, because a front-end processes only one import file at a time.
-    const reply = sending.current.then(() => request<ImportPlan>("POST", path, file));
-    sending.current = reply.catch(() => {});
-    return (await reply).data;
+  const [typedName, setTypedName] = useState("");
+  const { parameters } = preview.choices;
+  const settings = Object.fromEntries(parameters);
+  const { plan, problems = [] } = preview.loaded.data ?? {};
+  const found = useRef<Found>({ headings: new Set(), doubtfulLocations: new Set() }).current;
+  const read = Object.entries(plan?.columns ?? {}).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
+  if (plan) found.columns = Object.fromEntries(read.map(([name, heading]) => [camelCase(name), heading]));
+  const offered = plan?.ignoredColumns ?? problems.flatMap(({ headings = [] }) => headings);
+  for (const heading of [...read.map(([, each]) => each), ...offered]) found.headings.add(heading);
+  for (const name of plan?.doubtfulLocations ?? []) found.doubtfulLocations.add(name);
+  const controls: Controls = {
+    set: (name, value) =>
+      name === "job" ? chooseJob((value ?? "edit") as ImportJob) : preview.set(name, value),
+    heading: [...found.headings],
+    location: locations?.map(({ name }) => name) ?? [],
   };
-  const preview = useAsyncData(`${query}`, async () => {
-    // Each preview uploads the file, so skip those that further typing has outdated.
-    await sending.current;
-    const isOutdated = (): boolean => latestQuery.current !== `${query}`;
-    if (lacksName || isOutdated()) return undefined;
-    try {
-      const plan = await send(true);
-      if (isOutdated()) return undefined;
-      setQuestions((all) => withAsked(all, plan.problems));
-      const read = Object.entries(plan.columns).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
-      setColumns(Object.fromEntries(read.map(([name, heading]) => [camelCase(name), heading])));
-      addHeadings([...read.map(([, heading]) => heading), ...plan.ignoredColumns]);
-      const doubtful = (plan.doubtfulLocations ?? []).map((name) => [name, ""] as const);
-      setLocationAnswers((all) => new Map([...all, ...doubtful.filter(([name]) => !all.has(name))]));
-      return plan;
-    } catch (error) {
-      if (isOutdated() || !(error instanceof RequestRefusedError)) throw error;
-      const { problems = [] } = error.details;
-      setQuestions((all) => withAsked(all, problems));
-      const offered = problems[0]?.headings;
-      if (!offered) throw error;
-      addHeadings(offered);
-      throw new Error(`${(error as Error).message} Use the menus above to say what each column has.`);
-    }
-  });
   const carryOut = async (): Promise<void> => {
-    const { added, changed, delivery: received } = await send(false);
+    const { added, changed, delivery: received } = await preview.carryOut();
     done(
       received
         ? deliveryText(received, "added")
@@ -271,24 +220,24 @@ function FileImport(props: {
     );
     go("/items");
   };
-  const changeSetting = (name: string, value: string): void => {
-    setSettings({ ...settings, [name]: value });
-    // These settings change the headings and numbers that the answers were about.
-    if (["sheet", "decimal", "encoding"].includes(name)) setQuestions([]);
-  };
   const setting = (label: string, name: string, options: Parameters<typeof Select>[0]["options"]) => (
     <Select
       label={label}
       options={options}
       value={settings[name] ?? ""}
-      choose={(value) => changeSetting(name, value)}
+      choose={(value) => preview.set(name, value || undefined)}
     />
   );
   const same = (texts: readonly string[]) => texts.map((text) => [text, text] as const);
   const readable = job === "edit" ? Object.keys(columnLabels) : stockColumns;
   const labelOf = (name: string): string => (name === "quantity" && quantityLabels[job]) || columnLabel(name);
-  const menus = headings.map((heading) => {
-    const [now = ""] = Object.entries({ ...columns, ...assigned }).find(([, each]) => each === heading) ?? [];
+  const assigned = parameters.flatMap(([parameter, value]) => {
+    const at = value.indexOf("=");
+    return parameter === "column" ? [[camelCase(value.slice(0, at)), value.slice(at + 1)]] : [];
+  });
+  const meaningOf = Object.entries({ ...found.columns, ...Object.fromEntries(assigned) });
+  const menus = Array.from(found.headings, (heading) => {
+    const [now = ""] = meaningOf.find(([, each]) => each === heading) ?? [];
     // The column of a location is recognized only by its heading.
     const names = now.includes("@") ? [now] : ["", ...readable];
     return (
@@ -296,27 +245,47 @@ function FileImport(props: {
         key={heading}
         label={heading}
         value={names.includes(now) ? now : ""}
-        options={names.map((name) => [name, labelOf(name) || (columns ? "not read" : "Choose …")])}
+        options={names.map((name) => [name, labelOf(name) || (found.columns ? "not read" : "Choose …")])}
         choose={(name) => {
-          setAssigned({ ...assigned, ...(now && { [now]: "" }), ...(name && { [name]: heading }) });
-          setQuestions([]);
-          if (now === "location") setLocationAnswers(new Map());
+          if (now) preview.set("column", `${now}=`);
+          if (name) preview.set("column", `${name}=${heading}`);
+          if (now !== "location") return;
+          found.doubtfulLocations.clear();
+          for (const parameter of ["newLocation", "sameLocation"]) preview.set(parameter);
         }}
       />
     );
   });
-  const lacksLocation = ({ format, added, columns: read }: ImportPlan): boolean =>
+  const lacksLocation = ({ format, added, columns }: ImportPlan): boolean =>
     locations?.length !== 1 &&
     !settings.location &&
     format !== "bazaar" &&
-    "quantity" in read &&
-    !("location" in read) &&
+    "quantity" in columns &&
+    !("location" in columns) &&
     (added > 0 || job !== "edit");
-  const existing = (locations ?? []).map(({ name }) => [`=${name}`, `the existing ${name}`] as const);
-  const asNew = job === "edit" ? [["new", "a new location"] as const] : [];
-  const meanings = (name: string): readonly (readonly [string, string])[] =>
-    name === "default" ? [["=default", "the existing default"]] : [...asNew, ...existing];
-  const format = preview.data?.format ?? "table";
+  const locationMenu = (name: string): JSX.Element => {
+    const isDefault = name === "default";
+    const existing = (isDefault ? [name] : (controls.location ?? [])).map(
+      (each) => [`${name}=${each}`, `the existing ${each}`] as const,
+    );
+    const asNew = job === "edit" && !isDefault ? [[name, "a new location"] as const] : [];
+    const [, chosen = ""] =
+      parameters.find((each) => subjectOf(...each) === subjectOf("newLocation", name)) ?? [];
+    return (
+      <Select
+        key={name}
+        label={`The location “${name}” is`}
+        value={chosen}
+        options={[...(chosen ? [] : [["", "Choose …"] as const]), ...asNew, ...existing]}
+        choose={(value) => preview.set(value === name ? "newLocation" : "sameLocation", value)}
+      />
+    );
+  };
+  const nameDelivery = (name: string): void => {
+    setTypedName(name);
+    preview.set("delivery", name.trim() || undefined);
+  };
+  const format = plan?.format ?? "table";
   return (
     <div class="stack">
       <Section
@@ -332,22 +301,17 @@ function FileImport(props: {
           {job === "receive" && (
             <label>
               Name of the delivery
-              <input value={delivery} onInput={(event) => setDelivery(event.currentTarget.value)} />
+              <input
+                value={typedName.trim() === (settings.delivery ?? "") ? typedName : settings.delivery}
+                onInput={(event) => nameDelivery(event.currentTarget.value)}
+              />
             </label>
           )}
           {setting("Unknown items", "skipUnknown", [
             ["", job === "edit" ? "add them" : "refuse the file"],
             ["true", "skip them"],
           ])}
-          {Array.from(locationAnswers, ([name, answer]) => (
-            <Select
-              key={name}
-              label={`The location “${name}” is`}
-              value={answer}
-              options={[["", "Choose …"], ...meanings(name)]}
-              choose={(value) => setLocationAnswers(new Map(locationAnswers).set(name, value))}
-            />
-          ))}
+          {Array.from(found.doubtfulLocations, locationMenu)}
           {job === "edit" &&
             setting("Rows that resemble an item", "similar", [
               ["", "ask"],
@@ -368,81 +332,70 @@ function FileImport(props: {
           {file.name.endsWith(".xlsx") ? (
             <label>
               Sheet
-              <input onChange={(event) => changeSetting("sheet", event.currentTarget.value)} />
+              <input
+                key={settings.sheet}
+                defaultValue={settings.sheet ?? ""}
+                onChange={(event) => preview.set("sheet", event.currentTarget.value || undefined)}
+              />
             </label>
           ) : (
             setting("Encoding", "encoding", [["", "recognize it"], ...same(encodings)])
           )}
         </div>
       </Section>
-      {questions.length > 0 && (
-        <Section title="Questions">
-          {questions.map((question, index) => (
-            <Question
-              key={question.id}
-              question={question}
-              choose={(answer) => setQuestions(withAnswer(questions, index, answer))}
-            />
-          ))}
-        </Section>
-      )}
-      {lacksName ? (
+      {job === "receive" && !settings.delivery ? (
         <p role="alert">
           Name the delivery above, for example by its supplier and the number of its delivery note. Each name
           is added only once.
         </p>
-      ) : questions.some(({ answer }) => !answer) ? (
-        <p role="alert">Answer each question above to see the preview.</p>
       ) : (
-        <WhenLoaded loaded={preview}>
-          {(plan) =>
-            plan && <ImportPreview plan={plan} lacksLocation={lacksLocation(plan)} carryOut={carryOut} />
-          }
-        </WhenLoaded>
+        <ReviewedFile preview={preview} controls={controls}>
+          {(shown) => (
+            <ImportPreview
+              plan={shown}
+              lacksLocation={lacksLocation(shown)}
+              controls={controls}
+              carryOut={carryOut}
+            />
+          )}
+        </ReviewedFile>
       )}
     </div>
   );
 }
 
-const jobQuestion: ImportQuestion = {
+const jobQuestion = {
   id: "chosen-job",
-  problem: "What do you want to do?",
-  choices: Object.entries(importJobLabels).map(([answer, label]) => ({ answer, label })),
+  text: "What do you want to do?",
+  remedies: Object.entries(importJobLabels).map(([value, label]) => ({ parameter: "answer", value, label })),
 };
 
 export function ImportScreen(): JSX.Element {
   const [job, setJob] = useState<ImportJob>();
-  const sending = useRef<Promise<unknown>>(Promise.resolve());
   const [chosen, setChosen] = useState<{ readonly file: File; readonly key: number }>();
-  const choose = async (input: HTMLInputElement): Promise<void> => {
-    const [file] = input.files ?? [];
-    if (file === undefined) return;
-    // Read the file into memory, so that this copy stays usable if the user edits the file on disk before choosing it
-    // again.
-    const copy = file.size > fileBytesMax ? file : new File([await file.arrayBuffer()], file.name);
-    input.value = "";
-    setChosen({ file: copy, key: performance.now() });
-  };
-  const onChange = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void => void choose(currentTarget);
   return (
     <div class="stack">
       <Heading title="Import" />
       <div class="card">
-        <Question
+        <QuestionFields
           question={{ ...jobQuestion, answer: job ?? "" }}
           choose={(answer) => setJob(answer as ImportJob)}
         />
         {job && (
           <>
-            <label>
-              File
-              <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
-            </label>
+            <FileField label="File" choose={(file) => setChosen({ file, key: performance.now() })} />
             <p class="muted">{fileHints[job]} You see what would change before anything does.</p>
+            {job === "count" && (
+              <ExportButton
+                label="Export a count sheet"
+                file="count-sheet.csv"
+                path="items?format=csv&countSheet=true"
+              />
+            )}
           </>
         )}
       </div>
-      {job && chosen && <FileImport job={job} file={chosen.file} sending={sending} key={job + chosen.key} />}
+      {job && chosen && <FileImport job={job} file={chosen.file} chooseJob={setJob} key={job + chosen.key} />}
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { present } from "../../lib/assert.ts";
 import { connectorsSince } from "../../market/versions.ts";
 import type { ApiError } from "../model/error-message.ts";
 import { userFacingErrorMessage } from "../model/error-message.ts";
-import type { ImportProblem } from "../model/import-questions.ts";
+import type { Finding } from "../model/file-choices.ts";
 import { type Api, type LoadState, useAsyncData } from "../shared/market-data.ts";
 
 export type Order = Api["Order"];
@@ -28,7 +28,7 @@ export interface Reply<Data> {
 export class RequestRefusedError extends Error {
   readonly details: ApiError & {
     readonly next?: string;
-    readonly problems?: readonly ImportProblem[];
+    readonly problems?: readonly Finding[];
   };
 
   constructor(facts: RequestRefusedError["details"]) {

@@ -1,18 +1,18 @@
 /** Imports a spreadsheet of order numbers and tracking numbers, and marks those orders as shipped after a preview. */
-import type { JSX, TargetedEvent } from "preact";
+import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { userFacingErrorMessage } from "../model/error-message.ts";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
+import { FileField, FindingList, findingText, Remedies, ReviewedFile } from "./file-findings.tsx";
+import { useFilePreview } from "./file-preview.ts";
 import { type Api, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 
 type TrackingImportSummary = Api["ImportedParcels"];
 
-/** What the import does, how it read the table, and its warnings. */
+/** What the import does, and how it read the table. */
 function TrackingImportReport(summary: TrackingImportSummary): JSX.Element {
-  const { dryRun, shipped, tracked, unchanged, problems, skipped, sheet, columns, ignoredColumns, warnings } =
-    summary;
+  const { dryRun, shipped, tracked, unchanged, problems, skipped, sheet, columns, ignoredColumns } = summary;
   const read = Object.entries(columns).map(([column, heading]) => `“${heading}” as ${column}`);
   return (
     <>
@@ -25,50 +25,32 @@ function TrackingImportReport(summary: TrackingImportSummary): JSX.Element {
         Read{sheet !== undefined && ` from the sheet “${sheet}”`}: {read.join(", ")}.
         {ignoredColumns.length > 0 && ` Not read: ${ignoredColumns.join(", ")}.`}
       </p>
-      {warnings.length > 0 && (
-        <ul class="remarks">
-          {warnings.map(({ line, warning }) => (
-            <li>{line === undefined ? warning : `Line ${line}: ${warning}`}</li>
-          ))}
-        </ul>
-      )}
     </>
   );
 }
 
-export function TrackingImport(): JSX.Element {
-  const { request, done } = useOffice();
-  const [latest, setLatest] = useState<TrackingImportSummary & { readonly file: Blob }>();
-  const [failure, setFailure] = useState("");
-  const send = async (file: Blob, dryRun: boolean): Promise<void> => {
-    const { data } = await request<TrackingImportSummary>("POST", `to-ship/import?dryRun=${dryRun}`, file);
-    setLatest({ ...data, file });
-    if (!dryRun)
-      done(
-        `${plural(data.shipped, "parcel")} fulfilled${data.tracked > 0 ? `, tracking added to ${data.tracked}` : ""}.`,
-      );
+function TrackingFile({ file }: { readonly file: File }): JSX.Element {
+  const { done } = useOffice();
+  const preview = useFilePreview<TrackingImportSummary>("to-ship/import?", file);
+  const [result, setResult] = useState<TrackingImportSummary>();
+  const carryOut = async (): Promise<void> => {
+    const data = await preview.carryOut();
+    setResult(data);
+    done(
+      `${plural(data.shipped, "parcel")} fulfilled${data.tracked > 0 ? `, tracking added to ${data.tracked}` : ""}.`,
+    );
   };
-  const onChange = ({ currentTarget: input }: TargetedEvent<HTMLInputElement>): void => {
-    const file = input.files?.[0];
-    // Clear the input, or else the browser would fire no `change` event when the user picks the same file again.
-    input.value = "";
-    setLatest(undefined);
-    setFailure("");
-    if (file) send(file, true).catch(({ message }: Error) => setFailure(message));
+  const controls = {
+    set(parameter: string, value?: string): void {
+      setResult(undefined);
+      preview.set(parameter, value);
+    },
   };
-  return (
-    <div class="card stack tracking-import">
-      <label>
-        Import tracking from a table of order numbers
-        <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
-      </label>
-      {failure && (
-        <p class="failure" role="alert">
-          {failure}
-        </p>
-      )}
-      {latest && <TrackingImportReport {...latest} />}
-      {latest && latest.partial.length > 0 && (
+  const report = (latest: TrackingImportSummary): JSX.Element => (
+    <>
+      <TrackingImportReport {...latest} />
+      <FindingList findings={latest.warnings} controls={controls} />
+      {latest.partial.length > 0 && (
         <p class="failure" role="alert">
           This file leaves units to ship in {plural(latest.partial.length, "order")}:{" "}
           {latest.partial.map((number) => `#${number}`).join(", ")}. If they are in the same parcel, put its
@@ -76,7 +58,7 @@ export function TrackingImport(): JSX.Element {
           and mark it as fulfilled.
         </p>
       )}
-      {latest && latest.problems.length > 0 && (
+      {latest.problems.length > 0 && (
         <DataTable
           label="Refused parcels"
           rows={latest.problems}
@@ -84,13 +66,39 @@ export function TrackingImport(): JSX.Element {
           columns={[
             ["Line", ({ line }) => line, "number"],
             ["Order", ({ order }) => `#${order}`],
-            ["Problem", ({ problem }) => userFacingErrorMessage({ message: problem })],
+            [
+              "Problem",
+              (finding) => (
+                <>
+                  {findingText(finding)}
+                  <Remedies finding={finding} controls={controls} />
+                </>
+              ),
+            ],
           ]}
         />
       )}
-      {latest?.dryRun && latest.shipped + latest.tracked > 0 && (
-        <ActionButton label="Import tracking" run={() => send(latest.file, false)} />
+      {latest.dryRun && latest.shipped + latest.tracked > 0 && (
+        <ActionButton label="Import tracking" run={carryOut} />
       )}
+    </>
+  );
+  return result ? (
+    report(result)
+  ) : (
+    <ReviewedFile preview={preview} controls={controls}>
+      {report}
+    </ReviewedFile>
+  );
+}
+
+export function TrackingImport(): JSX.Element {
+  const [chosen, setChosen] = useState<{ readonly file: File; readonly key: number }>();
+  const choose = (file: File): void => setChosen({ file, key: performance.now() });
+  return (
+    <div class="card stack tracking-import">
+      <FileField label="Import tracking from a table of order numbers" choose={choose} />
+      {chosen && <TrackingFile file={chosen.file} key={chosen.key} />}
     </div>
   );
 }

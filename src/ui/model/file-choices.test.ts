@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type FileChoices, withAnswer, withAsked, withParameter } from "./file-choices.ts";
+
+const none: FileChoices = { parameters: [], questions: [] };
+const ask = (...ids: readonly string[]) =>
+  ids.map((id) => ({ remedies: [{ parameter: "answer", value: `${id}=a=b`, label: "a" }] }));
+const shown = ({ questions }: FileChoices) => questions.map(({ id, answer }) => answer ?? id.split(" ")[1]);
+
+test("an answered question stays in its place until it is asked again, and an open one while it is asked", () => {
+  const asked = withAsked(none, [{ remedies: [] }, ...ask("hidden", "quantity", "job")]);
+  const answered = withAnswer(asked, 1, "quantity=Count");
+  assert.deepEqual(shown(withAsked(answered, ask("rows", "hidden"))), ["hidden", "quantity=Count", "rows"]);
+  assert.deepEqual(shown(withAsked(answered, ask("quantity"))), ["quantity"]);
+});
+
+test("questions can be answered in any order, but changing an answer drops the later ones", () => {
+  const asked = withAsked(none, ask("quantity", "rows"));
+  const answered = withAnswer(withAnswer(asked, 1, "rows=add"), 0, "quantity=A");
+  assert.deepEqual(shown(answered), ["quantity=A", "rows=add"]);
+  assert.deepEqual(shown(withAnswer(answered, 0, "quantity=B")), ["quantity=B"]);
+  assert.deepEqual(shown(withParameter(answered, "sheet", "Two")), []);
+});
+
+test("the choices in a reply of an older version are a question too", () => {
+  assert.deepEqual(shown(withAsked(none, [{ choices: [{ answer: "rows=add", label: "add" }] }])), ["rows"]);
+});
+
+test("a parameter replaces only the one that decided the same", () => {
+  const after = (...steps: readonly (readonly [string, string?])[]) =>
+    steps.reduce((all, step) => withParameter(all, ...step), none).parameters.map((each) => each.join(" "));
+  assert.deepEqual(after(["column", "sku=A"], ["column", "name=B"], ["column", "sku=B"]), ["column sku=B"]);
+  assert.deepEqual(after(["column", "sku="], ["column", "name="]), ["column sku=", "column name="]);
+  assert.deepEqual(after(["newLocation", "A"], ["newLocation", "B"], ["sameLocation", "A=C"]), [
+    "newLocation B",
+    "sameLocation A=C",
+  ]);
+  assert.deepEqual(after(["similar", "new"], ["sheet", "A"], ["sheet", "B"], ["similar"]), ["sheet B"]);
+});
