@@ -260,11 +260,10 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a count asks which location an unknown name means, and can skip unknown items", async () => {
     await startImport("Count the stock", "name,on hand @ St. Mary\nNib,8\nQuill,2\n");
-    await main.getByText("Choose above what each location is").waitFor();
+    await main.getByText("Say below what each location is").waitFor();
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     await assertAccessible(page, "the question about a location");
-    assert.equal(await main.locator("option", { hasText: "a new location" }).count(), 0);
-    await box("The location “St. Mary” is").selectOption("the existing north");
+    await box("Read St. Mary as another location").selectOption("north");
     await main.getByRole("button", { name: /skip/i }).click();
     await main.getByText("1 unknown item skipped").click();
     await main.getByText("Line 3: Quill").waitFor();
@@ -277,7 +276,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await api("POST", "locations", { name: "Pier" });
     await startImport("Count the stock", "name,on hand @ Pier\nNib,2\n");
     await main.getByText('The total of "Nib" goes from 8 to 10.').waitFor();
-    await box("The location “Pier” is").selectOption("the existing Pier");
+    await click("Pier is another place");
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 10);
@@ -285,7 +284,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a count can say that its location is the existing default", async () => {
     await startImport("Count the stock", "name,on hand @ default\nNib,2\n");
-    await box("The location “default” is").selectOption("the existing default");
+    await click("default is another place");
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 12);

@@ -6,6 +6,7 @@
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { parseUserColumnMapping } from "../../api/imports/interpret/columns/user-column-mapping.ts";
+import type { components } from "../../client/api.generated.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
 import {
   CommandFailure,
@@ -20,46 +21,10 @@ import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
 import { answersOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
 
-interface DeliveryResult {
-  readonly name: string;
-  readonly units: number;
-  readonly skippedUnits: number;
-  readonly alreadyAddedAt?: string;
-}
-
-/** What `POST /<resource>/import` answers. */
-interface ImportResult {
-  readonly added: number;
-  readonly changed: number;
-  readonly unchanged: number;
-  readonly keptStocks: number;
-  readonly problemCount: number;
-  readonly problems: readonly Finding[];
-  /** The optional fields, starting with this one, are absent if the market runs an older version of Bazaar. */
-  readonly format?: string;
-  readonly sheet?: string;
-  readonly delivery?: DeliveryResult;
-  readonly skipped?: number;
-  readonly addedLocations?: readonly { readonly name: string; readonly sells: boolean }[];
-  readonly unknownCount?: number;
-  readonly unknownItems?: readonly { readonly line: number; readonly name?: string; readonly sku?: string }[];
-  readonly warningCount?: number;
-  readonly warnings?: readonly Finding[];
-  readonly previewCount?: number;
-  readonly preview?: readonly Readonly<
-    Record<"line" | "name" | "field" | "location" | "before" | "after", unknown>
-  >[];
-  readonly columns?: Readonly<Record<string, string>>;
-  readonly changes: readonly {
-    readonly line: number;
-    readonly name: string;
-    readonly kind: string;
-    readonly values: { readonly terms?: object };
-  }[];
-  readonly encoding: string;
-  readonly example?: string;
-  readonly ignoredColumns: readonly string[];
-}
+type Imported = components["schemas"]["Imported"];
+type Counts = "added" | "changed" | "unchanged" | "keptStocks" | "problemCount";
+/** What `POST /<resource>/import` answers. A market that runs an older version of Bazaar sends only some fields. */
+type ImportResult = Partial<Imported> & Pick<Imported, Counts | "problems" | "changes" | "ignoredColumns">;
 
 async function readImportFile(path: string): Promise<Uint8Array<ArrayBuffer>> {
   if (path === "-") return new Uint8Array(await buffer(process.stdin));
@@ -103,13 +68,13 @@ function formatChanges({
   changed,
 }: ImportResult): readonly string[] {
   const values = (preview ?? []).map(({ line, name, field, location, before, after }) => {
-    const [from, to] = [before, after].map((value) => formatValue(`${field}`, value));
+    const [from, to] = [before, after].map((value) => formatValue(field, value));
     return `line ${line}: changed ${name}: ${field}${location === undefined ? "" : ` at ${location}`} ${from} -> ${to}`;
   });
   const rows = changes
     .filter(({ kind }) => preview === undefined || kind === "added")
     .map(({ line, name, kind, values: { terms, ...others } }) => {
-      const all = Object.entries({ ...others, ...terms }).filter(
+      const all = Object.entries({ ...others, ...(terms as object | undefined) }).filter(
         ([field, value]) => field !== "name" || value !== name,
       );
       return `line ${line}: ${kind} ${name}: ${all.map(([field, value]) => `${field} ${formatValue(field, value)}`).join(", ")}`;
@@ -119,7 +84,7 @@ function formatChanges({
 }
 
 function formatDelivery(
-  { name, units, skippedUnits, alreadyAddedAt }: DeliveryResult,
+  { name, units, skippedUnits, alreadyAddedAt }: NonNullable<Imported["delivery"]>,
   dryRun: boolean,
 ): string {
   const effect = alreadyAddedAt

@@ -39,7 +39,7 @@ export const answersOf = ({ remedies, choices = [] }: Finding): readonly Remedy[
   choices.map(({ answer, ...choice }) => ({ ...choice, parameter: "answer", value: answer }));
 
 /** Names what a parameter decides. Some parameters repeat, once for each question, column or location. */
-export function subjectOf(parameter: string, value = ""): string {
+function subjectOf(parameter: string, value = ""): string {
   const [name] = value.split("=");
   if (parameter === "newLocation" || parameter === "sameLocation") return `location ${name}`;
   return parameter === "answer" || parameter === "column" ? `${parameter} ${name}` : parameter;

@@ -6,7 +6,6 @@ import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
-import { subjectOf } from "../model/file-choices.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
@@ -135,12 +134,12 @@ function ImportPreview(props: {
       />
       {problemCount > 0 && (
         <p role="alert">
-          Nothing can be imported until the problems are fixed, in the file or by the choices above.
+          Nothing can be imported until the problems are fixed, in the file or by the choices on this page.
         </p>
       )}
       {plan.delivery && problemCount === 0 && <p>{deliveryText(plan.delivery, "will add")}</p>}
       {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
-      {plan.doubtfulLocations && <p role="alert">Choose above what each location is.</p>}
+      {plan.doubtfulLocations && <p role="alert">Say below what each location is.</p>}
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To change
@@ -183,7 +182,6 @@ function ImportPreview(props: {
 interface Found {
   columns?: StringsByName;
   readonly headings: Set<string>;
-  readonly doubtfulLocations: Set<string>;
 }
 
 function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJob): void }): JSX.Element {
@@ -199,12 +197,11 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
   const { parameters } = preview.choices;
   const settings = Object.fromEntries(parameters);
   const { plan, problems = [] } = preview.loaded.data ?? {};
-  const found = useRef<Found>({ headings: new Set(), doubtfulLocations: new Set() }).current;
+  const found = useRef<Found>({ headings: new Set() }).current;
   const read = Object.entries(plan?.columns ?? {}).toSorted(([a], [b]) => columnRank(a) - columnRank(b));
   if (plan) found.columns = Object.fromEntries(read.map(([name, heading]) => [camelCase(name), heading]));
   const offered = plan?.ignoredColumns ?? problems.flatMap(({ headings = [] }) => headings);
   for (const heading of [...read.map(([, each]) => each), ...offered]) found.headings.add(heading);
-  for (const name of plan?.doubtfulLocations ?? []) found.doubtfulLocations.add(name);
   const controls: Controls = {
     set: (name, value) =>
       name === "job" ? chooseJob((value ?? "edit") as ImportJob) : preview.set(name, value),
@@ -249,9 +246,7 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
         choose={(name) => {
           if (now) preview.set("column", `${now}=`);
           if (name) preview.set("column", `${name}=${heading}`);
-          if (now !== "location") return;
-          found.doubtfulLocations.clear();
-          for (const parameter of ["newLocation", "sameLocation"]) preview.set(parameter);
+          if (now === "location") for (const parameter of ["newLocation", "sameLocation"]) preview.set(parameter);
         }}
       />
     );
@@ -263,24 +258,6 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
     "quantity" in columns &&
     !("location" in columns) &&
     (added > 0 || job !== "edit");
-  const locationMenu = (name: string): JSX.Element => {
-    const isDefault = name === "default";
-    const existing = (isDefault ? [name] : (controls.location ?? [])).map(
-      (each) => [`${name}=${each}`, `the existing ${each}`] as const,
-    );
-    const asNew = job === "edit" && !isDefault ? [[name, "a new location"] as const] : [];
-    const [, chosen = ""] =
-      parameters.find((each) => subjectOf(...each) === subjectOf("newLocation", name)) ?? [];
-    return (
-      <Select
-        key={name}
-        label={`The location “${name}” is`}
-        value={chosen}
-        options={[...(chosen ? [] : [["", "Choose …"] as const]), ...asNew, ...existing]}
-        choose={(value) => preview.set(value === name ? "newLocation" : "sameLocation", value)}
-      />
-    );
-  };
   const nameDelivery = (name: string): void => {
     setTypedName(name);
     preview.set("delivery", name.trim() || undefined);
@@ -311,7 +288,6 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
             ["", job === "edit" ? "add them" : "refuse the file"],
             ["true", "skip them"],
           ])}
-          {Array.from(found.doubtfulLocations, locationMenu)}
           {job === "edit" &&
             setting("Rows that resemble an item", "similar", [
               ["", "ask"],

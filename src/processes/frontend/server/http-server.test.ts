@@ -141,11 +141,12 @@ describe("a front-end", () => {
   test("replays a refusal for the same idempotency key, even if there is enough stock by then", async () => {
     const order = { name: "QuarryBank", quantity: 101 };
     const first = await world.post("/orders", order, withIdempotencyKey("refused-key"));
-    const { code, reason, message, ...facts } = first.body.error ?? assert.fail("no error");
+    const { code, reason, message, plainMessage, ...facts } = first.body.error ?? assert.fail("no error");
     assert.deepEqual([first.status, code, reason], [409, 409, "insufficient-stock"]);
     assert.deepEqual(facts, { name: "QuarryBank", line: 0, requested: 101, available: 100 });
     assert.match(message, /Only 100 of "QuarryBank" .* use a new Idempotency-Key: this one keeps/);
     const keyless = await world.post("/orders", order);
+    assert.equal(plainMessage, keyless.body.error?.message);
     assert.doesNotMatch(keyless.body.error?.message ?? "", /Idempotency-Key/);
     const restocked = await world.post("/orders", { name: "QuarryBank", quantity: 1, type: "sell" });
     assert.equal(restocked.status, 200);
