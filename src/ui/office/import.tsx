@@ -246,7 +246,8 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
         choose={(name) => {
           if (now) preview.set("column", `${now}=`);
           if (name) preview.set("column", `${name}=${heading}`);
-          if (now === "location") for (const parameter of ["newLocation", "sameLocation"]) preview.set(parameter);
+          if (now === "location")
+            for (const parameter of ["newLocation", "sameLocation"]) preview.set(parameter);
         }}
       />
     );

@@ -263,7 +263,12 @@ export interface Answer {
     /** The reply's data, typed with all fields that tests read. An array is available as `list`. */
     readonly data: ReplyData;
     readonly list: readonly ReplyData[];
-    readonly error?: { readonly code: number; readonly reason: string; readonly message: string };
+    readonly error?: {
+      readonly code: number;
+      readonly reason: string;
+      readonly message: string;
+      readonly plainMessage?: string;
+    };
     readonly next?: string;
   };
 }
