@@ -95,7 +95,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
       "columns",
       "example",
     ],
-    optional: ["format", "skipped", "addedLocations"],
+    optional: ["preview", "previewCount", "format", "skipped", "addedLocations"],
     defaults: { warnings: [] },
   },
   FileProblem: { omitted: ["headings"], alwaysPresent: ["line"] },

@@ -1,5 +1,5 @@
 /** Generates docs/reference/findings.md from the table that decides what each finding does in each job. */
-import { findingCodes, type JobKind } from "../../src/api/imports/findings/finding-codes.ts";
+import { findingCodes, type JobKind, type Verdicts } from "../../src/api/imports/findings/finding-codes.ts";
 import { inlineCode, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
 const jobs: readonly JobKind[] = ["edit", "receive", "count", "track"];
@@ -8,7 +8,7 @@ export function findingsPage(): MarkdownBlocks {
   const rows = Object.entries(findingCodes).map(([code, [verdicts, meaning]]) => [
     inlineCode(code),
     meaning,
-    ...jobs.map((job) => verdicts[job] ?? "never"),
+    ...jobs.map((job) => (verdicts as Verdicts)[job] ?? "never"),
   ]);
   return [
     "# Findings of imports",

@@ -742,6 +742,10 @@ export interface components {
                     readonly [key: string]: unknown;
                 };
             }[];
+            /** @description The values of existing items that change, the largest relative change first. The list has at most 1000 values. */
+            readonly preview: readonly components["schemas"]["ChangedValue"][];
+            /** @description The number of all values that change, also beyond those in `preview`. */
+            readonly previewCount: number;
             readonly warningCount: number;
             /** @description Warnings about data that the import skips or shortens, and about possible mistakes, such as new items without stock. The list has at most 100 warnings. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
@@ -1347,6 +1351,16 @@ export interface components {
                 readonly line: number;
                 readonly order: number;
                 readonly problem: string;
+                /** @description What was found. docs/reference/findings.md lists the codes. */
+                readonly code?: string;
+                /** @description The finding in sentences for a screen: it names each remedy by its label, and no flag. */
+                readonly text?: string;
+                /** @description The values that the sentences mention, by name. */
+                readonly facts?: {
+                    readonly [key: string]: unknown;
+                };
+                /** @description The changes to the request that may settle the finding. */
+                readonly remedies?: readonly components["schemas"]["Remedy"][];
             }[];
             /** @description Warnings about contents of the imported file that Bazaar skipped or may have misread. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
@@ -1912,6 +1926,8 @@ export interface components {
         readonly FileProblem: {
             readonly problem: string;
             readonly line?: number;
+            /** @description The file's headings, if another choice of columns may fix the problem. */
+            readonly headings?: readonly string[];
             /** @description The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`. */
             readonly choices?: readonly {
                 /** @description To pick this choice, import the file again with this value in the query parameter `answer`. */
@@ -1921,10 +1937,59 @@ export interface components {
                 /** @description The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column. */
                 readonly units?: number;
             }[];
+            /** @description What was found. docs/reference/findings.md lists the codes. */
+            readonly code?: string;
+            /** @description The finding in sentences for a screen: it names each remedy by its label, and no flag. */
+            readonly text?: string;
+            /** @description The values that the sentences mention, by name. */
+            readonly facts?: {
+                readonly [key: string]: unknown;
+            };
+            /** @description The changes to the request that may settle the finding. */
+            readonly remedies?: readonly components["schemas"]["Remedy"][];
+        };
+        readonly ChangedValue: {
+            /** @description The line of the file that changes the value. */
+            readonly line: number;
+            /** @description The item's name before the import. */
+            readonly name: string;
+            /** @description `priceMinor`, `onHand` for the units on the shelf, or another field of the item. */
+            readonly field: string;
+            /** @description The value before the import, or null if it is not set. */
+            readonly before: string | number | boolean | null;
+            /** @description The value after the import, or null if it is removed. */
+            readonly after: string | number | boolean | null;
+            /** @description For `onHand`, the location of the units. */
+            readonly location?: string;
         };
         readonly FileWarning: {
             readonly warning: string;
             readonly line?: number;
+            /** @description What was found. docs/reference/findings.md lists the codes. */
+            readonly code?: string;
+            /** @description The finding in sentences for a screen: it names each remedy by its label, and no flag. */
+            readonly text?: string;
+            /** @description The values that the sentences mention, by name. */
+            readonly facts?: {
+                readonly [key: string]: unknown;
+            };
+            /** @description The changes to the request that may settle the finding. */
+            readonly remedies?: readonly components["schemas"]["Remedy"][];
+        };
+        readonly Remedy: {
+            /** @description A description of the remedy, to show to a person. */
+            readonly label: string;
+            /** @description The query parameter to change before you send the file again. */
+            readonly parameter: string;
+            /** @description The parameter's value. If absent, send the file without the parameter. */
+            readonly value?: string;
+            /**
+             * @description What a person must choose or type. Append it to `value`.
+             * @enum {string}
+             */
+            readonly input?: "heading" | "location" | "text";
+            /** @description The total number of units that Bazaar would then read from the file. */
+            readonly units?: number;
         };
         readonly LineSource: {
             readonly location: string;

@@ -7,7 +7,7 @@ export type JobKind = "edit" | "receive" | "count" | "track";
  * Bazaar `may ask` also needs the parameter `ask`, because version 0.9 accepted such files.
  */
 type Verdict = "refuses" | "asks" | "may ask" | "warns";
-type Verdicts = Readonly<Partial<Record<JobKind, Verdict>>>;
+export type Verdicts = Readonly<Partial<Record<JobKind, Verdict>>>;
 
 const stock = (verdict: Verdict): Verdicts => ({ receive: verdict, count: verdict });
 const items = (verdict: Verdict): Verdicts => ({ edit: verdict, ...stock(verdict) });

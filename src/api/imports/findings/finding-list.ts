@@ -26,14 +26,20 @@ export class FindingList {
     const warnings = all.filter(({ code }) => !stopsImport(this.#job, code));
     for (const found of all) if (stopsImport(this.#job, found.code)) this.add(found);
     this.warningCount += warnings.length;
-    this.warnings.unshift(...warnings.slice(0, importLimits.listed));
+    this.warnings.unshift(...warnings.slice(0, importLimits.listed).map((one) => this.#answerable(one)));
     this.warnings.splice(importLimits.listed);
   }
 
-  /** Adds the question about a column of skus. It replaces the problems if they call items unknown that it may name. */
+  /** Adds the question about a column of skus. No item is called unknown before it is answered, if it can be. */
   addSkuColumn(question: Finding): void {
     if (this.problems.every(({ code }) => code !== "unknown-item")) return this.addUrgent([question]);
-    this.problems.splice(0, this.problems.length, question);
-    this.problemCount = 1;
+    const others = this.problems.splice(0).slice(0, this.#job.isNamed ? 0 : importLimits.listed - 1);
+    this.problems.push(this.#answerable(question), ...others);
+    this.problemCount = this.#job.isNamed ? 1 : this.problemCount + 1;
+  }
+
+  /** Only a request that names its job can send answers. */
+  #answerable(found: Finding): Finding {
+    return this.#job.isNamed || !found.details.choices ? found : found.with({ choices: [] });
   }
 }

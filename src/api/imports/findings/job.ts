@@ -1,7 +1,7 @@
 /** The job is the one value that tells every stage what a file is for, and which findings stop its import. */
 import { present } from "../../../lib/assert.ts";
 import type { Finding } from "./finding.ts";
-import { type FindingCode, findingCodes, type JobKind } from "./finding-codes.ts";
+import { type FindingCode, findingCodes, type JobKind, type Verdicts } from "./finding-codes.ts";
 
 /** The user's answers: the `VALUE` of each `ID=VALUE`, by its `ID`. */
 export type Answers = ReadonlyMap<string, string>;
@@ -26,7 +26,8 @@ export const isEditWithCount = ({ kind, isNamed }: Job): boolean => kind === "co
 
 /** Whether a finding with this code is a problem in this job. Otherwise it is a warning. */
 export function stopsImport(job: Job, code: FindingCode): boolean {
-  const verdict = present(findingCodes[code][0][job.kind as never], `a verdict on ${code} in ${job.kind}`);
+  const verdicts: Verdicts = findingCodes[code][0];
+  const verdict = present(verdicts[job.kind], `a verdict on ${code} in ${job.kind}`);
   if (verdict === "asks") return job.asks?.[code] ?? job.isNamed;
   return verdict === "may ask" ? job.isNamed && job.asksAll === true : verdict === "refuses";
 }

@@ -102,9 +102,9 @@ test("if there are too many titles to check for typos, the import warns or refus
     return JSON.stringify(await titles.check(() => false, { items: find }));
   };
   assert.match(await check("ask", 1, many), /"similar-title".*Kettle.* may be .*Kettel/);
-  // The back office replaces the words "say --similar new" with the name of its own control.
-  assert.match(await check("ask", many, 1), /"problem".*too many to check.*say --similar new/);
-  assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);
+
+  assert.match(await check("ask", many, 1), /"too-large".*too many to check.*say --similar new/);
+  assert.match(await check("warn", 1, many), /"incomplete-check".*Only 20000 titles/);
   assert.equal(await check("ask", many, 0), "[]");
 });
 

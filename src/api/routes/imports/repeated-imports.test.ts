@@ -166,7 +166,10 @@ test("if the market would refuse an import, a dry run reports the same error mes
   await importSuccessfully(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
   const escaping = variants("B,1,Other,");
   const { problems } = await importSuccessfully(world, escaping, "?dryRun=true");
-  assert.deepEqual(problems, [{ problem: await importErrorMessage(world, escaping) }]);
+  assert.deepEqual(
+    problems.map(({ problem }) => problem),
+    [await importErrorMessage(world, escaping)],
+  );
 });
 
 test("if an item is edited during an import's dry run, the reply warns that the dry run could not check everything", async (t) => {

@@ -1,0 +1,109 @@
+/** Files that Bazaar would misread without a question, and the preview of what a file changes. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import type { Remedy } from "../../imports/findings/finding.ts";
+import { allItems, importSuccessfully, postImport } from "./import.test-support.ts";
+
+interface Shown {
+  readonly code: string;
+  readonly text: string;
+  readonly remedies: readonly Remedy[];
+}
+
+interface DryRun {
+  readonly problems: readonly Shown[];
+  readonly warnings: readonly Shown[];
+  readonly preview: readonly Record<string, unknown>[];
+}
+
+const receive = "job=receive&delivery=A";
+
+/** Opens a shop with 10 shirts in each of the sizes S and L, and 10 kg of tea. */
+async function openShop(t: TestContext) {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(
+    world,
+    "name,sku,size,price,quantity,unit\nShirt,SH-S,S,10,10,\nShirt,SH-L,L,10,10,\nTea,TEA,,12.90,10,kg",
+  );
+  const dryRun = async (file: string, query: string) =>
+    (await postImport(world, file, `?dryRun=true&${query}`)).body.data as unknown as DryRun;
+  /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
+  async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
+    const { problems } = await dryRun(file, `${query}&ask=true`);
+    assert.deepEqual(
+      problems.map((one) => one.code),
+      [code],
+    );
+    assert.doesNotMatch(problems[0]?.text ?? "", /--|\[object/);
+    const remedy = problems[0]?.remedies.find((one) => one.value === value);
+    await importSuccessfully(
+      world,
+      file,
+      `?${query}&ask=true&${remedy?.parameter}=${encodeURIComponent(value)}`,
+    );
+    return (await allItems(world)).slice(-3).map(({ quantity }) => quantity);
+  }
+  return { world, dryRun, follow };
+}
+
+const codes = (found: readonly Shown[]): string[] => found.map(({ code }) => code);
+
+test("a column with the market's skus is offered, whatever its heading says", async (t) => {
+  const { follow } = await openShop(t);
+  assert.deepEqual(
+    await follow("Acme Part #,Description,Qty\nTEA,Assam,2", receive, "sku-column", "sku=Acme Part #"),
+    [10, 10, 12],
+  );
+  assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "no-item-column", "sku=Acme"), [3, 10, 12]);
+});
+
+test("a unit is a question unless it is a single piece or the item's own, and a warning without `ask`", async (t) => {
+  const { dryRun, follow } = await openShop(t);
+  assert.deepEqual(
+    codes((await dryRun("SKU,Qty,Unit\nSH-S,2,pcs\nTEA,1,kg", `${receive}&ask=true`)).problems),
+    [],
+  );
+  const file = "SKU,Qty,Unit\nSH-S,2,Tray";
+  const { problems, warnings } = await dryRun(file, receive);
+  assert.deepEqual([codes(problems), codes(warnings)], [[], ["unknown-unit"]]);
+  assert.deepEqual(await follow(file, receive, "unknown-unit", "unit=confirm"), [12, 10, 10]);
+});
+
+test("a sku and a size that name different variants are a question", async (t) => {
+  const { follow } = await openShop(t);
+  const file = "SKU,Size,Qty\nSH-S,S,1\nSH-S,L,2";
+  assert.deepEqual(await follow(file, receive, "variant-conflict", "variant=options"), [11, 12, 10]);
+  assert.deepEqual(await follow(file, `${receive}2`, "variant-conflict", "variant=sku"), [14, 12, 10]);
+});
+
+test("a count that was typed under an export's `on hand read-only` can be read", async (t) => {
+  const { follow } = await openShop(t);
+  const file = "sku,quantity,committed read-only,on hand read-only\nTEA,10,0,9";
+  assert.deepEqual(
+    await follow(file, "job=count", "edited-on-hand", "quantity=on hand read-only"),
+    [10, 10, 9],
+  );
+});
+
+test("a count sheet comes back without a finding about its columns", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { problems, warnings } = await dryRun(
+    "sku,name,location,counted\nTEA,Tea,default,9",
+    "job=count&ask=true",
+  );
+  assert.deepEqual([codes(problems), codes(warnings)], [[], ["stock-meaning"]]);
+});
+
+test("the preview lists the largest relative change first, and texts last", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { preview } = await dryRun("SKU,Price,Topic\nSH-S,11,Summer\nTEA,4.10,", "job=edit");
+  assert.deepEqual(
+    preview.map(({ line, field, before, after }) => [line, field, before, after]),
+    [
+      [3, "priceMinor", 1290, 410],
+      [2, "priceMinor", 1000, 1100],
+      [2, "topic", null, "Summer"],
+    ],
+  );
+});
