@@ -276,7 +276,7 @@ test("the guides' examples of `import`, `receive` and `count` print what the gui
     assert.equal(stdout + stderr, shown, line);
     codes.push(code);
   }
-  assert.deepEqual(codes, [0, 0, 0, 1, 0, 0]);
+  assert.deepEqual(codes, [0, 0, 0, 0, 1, 0, 0]);
   for (const [name, data] of Object.entries({
     Mug: { quantity: 25, priceMinor: 1_290 },
     Cup: { quantity: 100 },

@@ -1,9 +1,9 @@
 /** Tests in a real browser that nobody types or guesses in the back office what the market knows. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { buildWorkbook, sheetXml } from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
+import { buildWorkbook, sheetXml } from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
 import {
   assertAccessible,
   collectPageErrors,
@@ -371,21 +371,33 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.equal((await api("GET", "items/Cup")).quantity, 91);
   });
 
-  await t.test("a tracking table asks about its hidden row, and ships only what the user has chosen", async () => {
-    await add("Jug", { requiresShipping: true });
-    const buy = async () => (await api("POST", "orders", { name: "Jug", quantity: 1 })).order_number;
-    const [shown, hidden] = [await buy(), await buy()];
-    const rows = sheetXml([["order", "tracking"], [`${shown}`, "DHL 1"], [`${hidden}`, "DHL 2"]]);
-    const buffer = Buffer.from(buildWorkbook({ Parcels: rows.replace('<row r="3"', '$& hidden="1"') }));
-    await open("/to-ship");
-    await main.getByLabel("Import tracking").setInputFiles({ name: "a.xlsx", mimeType: "application/zip", buffer });
-    await main.getByText("Answer each question above").waitFor();
-    await assertAccessible(page, "the question about a tracking table");
-    await choose(/skip/i);
-    await click("Import tracking");
-    await told("1 parcel fulfilled");
-    assert.deepEqual((await api("GET", "to-ship")).map(({ order_number }: { order_number: number }) => order_number), [hidden]);
-  });
+  await t.test(
+    "a tracking table asks about its hidden row, and ships only what the user has chosen",
+    async () => {
+      await add("Jug", { requiresShipping: true });
+      const buy = async () => (await api("POST", "orders", { name: "Jug", quantity: 1 })).order_number;
+      const [shown, hidden] = [await buy(), await buy()];
+      const rows = sheetXml([
+        ["order", "tracking"],
+        [`${shown}`, "DHL 1"],
+        [`${hidden}`, "DHL 2"],
+      ]);
+      const buffer = Buffer.from(buildWorkbook({ Parcels: rows.replace('<row r="3"', '$& hidden="1"') }));
+      await open("/ship");
+      await main
+        .getByLabel("Import tracking")
+        .setInputFiles({ name: "a.xlsx", mimeType: "application/zip", buffer });
+      await main.getByText("Answer each question above").waitFor();
+      await assertAccessible(page, "the question about a tracking table");
+      await choose(/skip/i);
+      await click("Import tracking");
+      await told("1 parcel fulfilled");
+      assert.deepEqual(
+        (await api("GET", "to-ship")).map(({ order_number }: { order_number: number }) => order_number),
+        [hidden],
+      );
+    },
+  );
 
   await t.test("an item's page shows who changed its price, also after many orders", async () => {
     const { id } = await add("Vase", { priceMinor: 1_200, quantity: 100 });

@@ -363,11 +363,13 @@ export function ImportScreen(): JSX.Element {
             <FileField label="File" choose={(file) => setChosen({ file, key: performance.now() })} />
             <p class="muted">{fileHints[job]} You see what would change before anything does.</p>
             {job === "count" && (
-              <ExportButton
-                label="Export a count sheet"
-                file="count-sheet.csv"
-                path="items?format=csv&countSheet=true"
-              />
+              <div class="remedies">
+                <ExportButton
+                  label="Export a count sheet"
+                  file="count-sheet.csv"
+                  path="items?format=csv&countSheet=true"
+                />
+              </div>
             )}
           </>
         )}

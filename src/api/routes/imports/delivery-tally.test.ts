@@ -5,7 +5,6 @@ import fc from "fast-check";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { userFacingErrorMessage } from "../../../ui/model/error-message.ts";
 import { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
 import {
   allItems,
@@ -31,7 +30,9 @@ test("the advice for a column of received units leads to a delivery, and never t
   const message = await importErrorMessage(world, twelveMugs, setStockQuery);
   assert.match(message, /use `bazaar receive`/);
   assert.doesNotMatch(message, /--column/);
-  assert.match(userFacingErrorMessage({ message }), /choose “Receive a delivery” above\.$/);
+  assert.partialDeepStrictEqual((await postImport(world, twelveMugs, setStockQuery)).body.error, {
+    problems: [{ remedies: [{ parameter: "job", value: "receive" }] }],
+  });
   assert.match(await importWarnings(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
   assert.match(
     await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery),
@@ -99,7 +100,6 @@ test("a delivery asks before it reads a heading that may mean a date or a tick i
   for (const heading of ["Received", "Delivered", "Shipped", "Geliefert"]) {
     const message = await importErrorMessage(world, `SKU,Qty,${heading}\nMUG-1,12,1`, "?delivery=A");
     assert.match(message, new RegExp(`beside "Qty" may have dates.*--column .*${heading}`));
-    assert.doesNotMatch(userFacingErrorMessage({ message }), /--column/);
   }
   const file = "SKU,Qty,Received\nMUG-1,12,1";
   await importSuccessfully(world, file, "?delivery=A&column=quantity=Qty");

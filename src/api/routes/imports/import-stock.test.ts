@@ -5,7 +5,6 @@ import {
   statusAndReason,
   type World,
 } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { userFacingErrorMessage } from "../../../ui/model/error-message.ts";
 import { readRecords } from "../../imports/read/table-records.ts";
 import {
   exportItemsText,
@@ -282,8 +281,9 @@ test("with `requireLocation`, a count must say where the units lie of an item th
   const strict = "?setStock=true&requireLocation=true";
   for (const row of ["Tea,5", "Tea,0\nMug,5", "Tin,5", "Mug,5"]) {
     const file = `name,quantity\n${row}`;
-    const message = await importErrorMessage(world, file, strict);
-    assert.match(userFacingErrorMessage({ message }), /under “Units without a location lie at” above\.$/);
+    assert.partialDeepStrictEqual((await postImport(world, file, strict)).body.error, {
+      problems: [{ remedies: [{ parameter: "location", input: "location" }] }],
+    });
     const lenient = await importSuccessfully(world, file, "?setStock=true&dryRun=true");
     assert.match(JSON.stringify(lenient.warnings), /replaces only the stock at/);
     for (const location of ["north", "default"])

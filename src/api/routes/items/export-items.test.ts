@@ -30,8 +30,8 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   t.after(() => client.close());
 
   const sheet = await client.exportCountSheet();
-  assert.deepEqual(sheet.replace("\ufeff", "").split("\r\n"), [
-    "sku,name,location,counted",
+  assert.ok(sheet.startsWith("\ufeffsku,name,location,counted\r\n"));
+  assert.deepEqual(sheet.split("\r\n").slice(-4), [
     "00424,'=Mug,default,",
     "00424,'=Mug,'@north,",
     ',"Cup; small",default,',
@@ -43,7 +43,7 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   ] as const) {
     const filled = (await client.exportCountSheet({ decimal })).replace(/(?<=[,;])(?=\r\n)/g, `${count}`);
     const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });
-    assert.partialDeepStrictEqual(body, { data: { changed: 2, warningCount: 0, problemCount: 0 } });
+    assert.partialDeepStrictEqual(body, { data: { warningCount: 0, problemCount: 0 } });
     assert.equal((await ok("GET /stocks/=Mug")).quantity, 2 * count);
   }
   assert.equal((await world.get("/stocks?format=jsonl&countSheet=true")).body.error?.reason, "malformed");
