@@ -1,9 +1,9 @@
 /**
  * A finding is what a stage of an import reports about a file: a code, its facts and its remedies. It is written as a
- * template, such as finding("unknown-item")`There is no item ${{ sku }}. Say ${skipUnknown}.` An object in the template
+ * template, such as finding["unknown-item"]`There is no item ${{ sku }}. Say ${skipUnknown}.` An object in the template
  * is a fact, and a remedy is worded for each interface. So no program needs to read a sentence.
  */
-import type { FindingCode } from "./finding-codes.ts";
+import { type FindingCode, findingCodes } from "./finding-codes.ts";
 import { listHeadings, quoteCellText } from "./quote-cell-text.ts";
 
 /** A change to the request that settles a finding. `remedySchema` describes the fields for clients. */
@@ -96,7 +96,14 @@ export class Finding {
   }
 }
 
-export const finding =
-  (code: FindingCode, line?: number) =>
-  (words: TemplateStringsArray, ...parts: readonly TemplatePart[]): Finding =>
-    new Finding(code, phrase(words, ...parts), { line });
+type FindingTag = (words: TemplateStringsArray, ...parts: readonly TemplatePart[]) => Finding;
+
+const tagOf =
+  (code: FindingCode): FindingTag =>
+  (words, ...parts) =>
+    new Finding(code, phrase(words, ...parts), {});
+
+/** The template tag for each code. */
+export const finding = Object.fromEntries(
+  Object.keys(findingCodes).map((code) => [code, tagOf(code as FindingCode)]),
+) as Readonly<Record<FindingCode, FindingTag>>;

@@ -62,10 +62,9 @@ export function* readRows(
     const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
     if (totalNamePattern.test(name + sku) && isSum) {
-      yield finding(
-        "total-row",
-        line,
-      )`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`;
+      yield finding[
+        "total-row"
+      ]`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`.at(line);
       continue;
     }
     sums.priceMinor += priceMinor ?? 0;
@@ -90,7 +89,7 @@ function readRecord(
   if (verdict instanceof Finding) return verdict;
   const own = verdict?.skipped ?? reader.read(cells, given, note);
   if (typeof own === "string") {
-    note(finding("skipped-row")`The row is skipped, because ${own}.`);
+    note(finding["skipped-row"]`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
   const row = own.problem ?? readItemRow(line, own, format, note);
@@ -105,10 +104,10 @@ function readRecord(
   }
   if (!cells.some((cell) => /\d/.test(cell))) return undefined;
   if (skip)
-    return finding(
-      "malformed-row",
-    )`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`;
-  return finding("malformed-row")`The row has neither a name nor a sku. Add one, or delete the row.`;
+    return finding[
+      "malformed-row"
+    ]`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`;
+  return finding["malformed-row"]`The row has neither a name nor a sku. Add one, or delete the row.`;
 }
 
 /** Merges each item's per-location rows into one row. This keeps all rows in memory. */
@@ -124,9 +123,9 @@ export async function mergeLocationRows(rows: PausableIterable<FileRow>): Promis
   });
   if (isFull())
     return [
-      finding(
-        "too-large",
-      )`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
+      finding[
+        "too-large"
+      ]`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
     ];
   return [...others, ...items.rows];
 }

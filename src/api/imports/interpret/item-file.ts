@@ -26,11 +26,11 @@ import { inferQuantityMeaning, type QuantityMeaning } from "./columns/quantity-m
 import { type UserColumnMapping, useColumn } from "./columns/user-column-mapping.ts";
 import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
+import { findFileQuestions } from "./file-questions.ts";
 import { cellsByColumn, type FileRow, mergeLocationRows, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { GenericRowConverter } from "./generic-rows.ts";
 import { deliveryHeaderProblem, headerProblem } from "./header-problem.ts";
-import { findImportDoubts } from "./import-doubts.ts";
 import { toStoredName } from "./item-names.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { ShopRowConverter } from "./shop-rows.ts";
@@ -93,7 +93,7 @@ export interface ItemFile {
   /** Whether all quantities are 0 or 1, so that the column may really mean "in stock: no or yes". */
   readonly mayBeYesNo: boolean;
   /** Warnings about ignored data that the user may have meant to import. Complete only after all rows have been read. */
-  readonly doubts: readonly Finding[];
+  readonly warnings: readonly Finding[];
   /** The unanswered questions about the table as a whole. Complete only after all rows have been read. */
   questions(): readonly Finding[];
   /** Collects warnings while the rows are read. */
@@ -135,7 +135,7 @@ export async function openItemFile(bytes: Uint8Array, options: ItemFileOptions):
   if (table instanceof Finding) return table;
   const file = await readItemTable(table, options);
   if (file instanceof Finding) return file;
-  const [questions, hidden] = [await findImportDoubts(table, options), file.questions];
+  const [questions, hidden] = [await findFileQuestions(table, options), file.questions];
   return Object.assign(file, { questions: () => [...unanswered(options.job, questions), ...hidden()] });
 }
 
@@ -171,7 +171,7 @@ export async function readItemTable(
     headerProblem(header, currency, namedColumns) ??
     (isDelivery && !isStock ? deliveryHeaderProblem(header, namedColumns) : undefined) ??
     locationProblem(header, options);
-  if (wrong !== undefined) return wrong.offering(header.headings);
+  if (wrong !== undefined) return wrong.at(header.line).offering(header.headings);
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options));
   if (typeof mark === "object") return mark;
   const { headings, stores, restrictions } = header;
@@ -234,13 +234,13 @@ export async function readItemTable(
               isIgnored(i) && !plainRows.layout.places.includes(i) && !heading.endsWith("read-only"),
           ),
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
-    get doubts() {
+    get warnings() {
       const unread = isDelivery || isStock ? [] : yesNoColumns.unread(isIgnored);
-      const warning = finding(
-        "unread-column",
-      )`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`;
+      const warning = finding[
+        "unread-column"
+      ]`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`;
       // If the stock changes, `questions` names rival quantities, with their totals.
-      const others = header.doubts.filter((doubt) => !changesStock || doubt !== header.quantityDoubt);
+      const others = header.warnings.filter((warning) => !changesStock || warning !== header.quantityWarning);
       return [...unreadSheetWarnings(table), ...others, ...(unread.length > 0 ? [warning] : [])];
     },
     questions() {
@@ -336,24 +336,22 @@ function dropLocationColumn(header: TableHeader, changesStock: boolean): TableHe
   const advice = changesStock
     ? ""
     : phrase` If it names stores and not shelves, add them with ${useColumn("location", heading)}.`;
-  const doubt = finding(
-    "unread-column",
-  )`${{ heading }} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
-  return { ...header, columns, doubts: [...header.doubts, doubt] };
+  const warning = finding[
+    "unread-column"
+  ]`${{ heading }} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
+  return { ...header, columns, warnings: [...header.warnings, warning] };
 }
 
 function locationProblem(
-  { line, columns, stores }: TableHeader,
+  { columns, stores }: TableHeader,
   { location }: ItemFileOptions,
 ): Finding | undefined {
   if (columns.has("exported") && (location !== undefined || columns.has("location")))
-    return finding(
-      "wrong-option",
-      line,
-    )`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${useColumn("location", "")}` : without("location")}, or delete the column "as exported".`;
+    return finding[
+      "wrong-option"
+    ]`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${useColumn("location", "")}` : without("location")}, or delete the column "as exported".`;
   if (location === undefined || stores.length === 0 || columns.has("quantity")) return undefined;
-  return finding(
-    "wrong-option",
-    line,
-  )`The file has a column for each location. Leave out ${without("location")}, or choose one column with ${useColumn("quantity")}.`;
+  return finding[
+    "wrong-option"
+  ]`The file has a column for each location. Leave out ${without("location")}, or choose one column with ${useColumn("quantity")}.`;
 }

@@ -66,6 +66,6 @@ export async function summarizeFile(
     format: opened.shop?.name,
     sheet: opened.table.sheet?.name,
     rows,
-    warnings: [...opened.doubts.map(({ words }) => words.message), ...notes],
+    warnings: [...opened.warnings.map(({ words }) => words.message), ...notes],
   };
 }

@@ -63,7 +63,7 @@ async function outcome(job: JobKind, file: File, answers?: Record<string, string
 async function warnings(file: File, options: Partial<ItemFileOptions>): Promise<string> {
   const opened = await openItemFile(bytesOf(file), { ...market, job: testJob(), ...options });
   assert.ok(!(opened instanceof Finding));
-  return [...opened.questions(), ...opened.doubts]
+  return [...opened.questions(), ...opened.warnings]
     .map(({ details, words }) => (details.unasked ?? words).message)
     .join("\n");
 }

@@ -24,12 +24,12 @@ import {
   candidateName,
   editedOnHandQuestion,
   hiddenUnitsQuestion,
-  jobDoubt,
-  quantityDoubt,
-} from "./stock-doubts.ts";
+  otherJobQuestion,
+  quantityQuestion,
+} from "./stock-questions.ts";
 import { namesItem } from "./stock-rows.ts";
 import { quantityPlaces, type TableHeader } from "./table-header.ts";
-import { unitsDoubt } from "./units-doubt.ts";
+import { unitsQuestion } from "./units-question.ts";
 
 export interface StockFile {
   readonly questions: readonly Finding[];
@@ -51,17 +51,16 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
   const own = quantityPlaces(header);
   const isNamed = namedColumns.has("quantity");
   const wrong = headerProblem(withQuantityAt(header, undefined), currency, namedColumns);
-  if (wrong !== undefined) return wrong.offering(header.headings);
+  if (wrong !== undefined) return wrong.at(header.line).offering(header.headings);
   const places = isNamed ? own.map((i) => [i]) : await findCandidatePlaces(table, options);
   const all = await compareCandidates(table, places, options);
   const { line, headings } = header;
   if (all[0] === undefined)
-    return finding(
-      "missing-column",
-      line,
-    )`None of ${{ headings }} seems to have numbers of units. Fill them in, or choose their column with ${useColumn("quantity")}.`.offering(
-      headings,
-    );
+    return finding[
+      "missing-column"
+    ]`None of ${{ headings }} seems to have numbers of units. Fill them in, or choose their column with ${useColumn("quantity")}.`
+      .at(line)
+      .offering(headings);
 
   const chosen = all.find((one) => candidateName(one, header) === answers.get("quantity"));
   const isDoubtful = areRivals(kind, header, all) || mayAllBeWrong(all.map(({ heading }) => heading));
@@ -73,8 +72,8 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
   const possibleHeadings = possible.map(({ heading }) => heading);
   const questions = unanswered(job, [
     hidden,
-    isOpen ? quantityDoubt(kind, header, all) : jobDoubt(kind, table, possibleHeadings),
-    isOpen || hidden ? undefined : await unitsDoubt(table, first.places, options),
+    isOpen ? quantityQuestion(kind, header, all) : otherJobQuestion(kind, table, possibleHeadings),
+    isOpen || hidden ? undefined : await unitsQuestion(table, first.places, options),
     kind === "count" && !isOpen && !isNamed && first.places[0] === own[0]
       ? await editedOnHandQuestion(table, first)
       : undefined,
@@ -124,10 +123,11 @@ async function siteProblems(
   await visitRecords(dataRecords(bytes, encoding, header), ({ cells }) => {
     if (sites.size < 2 && cells[place] && namesItem(cells, header)) sites.add(cells[place]);
   });
-  const problem = finding(
-    "missing-location",
+  const problem = finding[
+    "missing-location"
+  ]`The column ${{ heading: headings[place] }} names places, such as ${{ places: [...sites] }}. If they are locations of the market, use ${useColumn("location", headings[place])}. If all belong to one location, use ${useColumn("location", "")}.`.at(
     line,
-  )`The column ${{ heading: headings[place] }} names places, such as ${{ places: [...sites] }}. If they are locations of the market, use ${useColumn("location", headings[place])}. If all belong to one location, use ${useColumn("location", "")}.`;
+  );
   const isLocationKnown = !hasLocations || location !== undefined;
   return sites.size <= (isLocationKnown ? 1 : 0) ? [] : [problem.offering(headings)];
 }

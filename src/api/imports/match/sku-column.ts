@@ -55,10 +55,11 @@ export async function skuColumnQuestion(
     (all, one) => phrase`${all} or ${one}`,
     useColumnAt("sku", place, headings),
   );
-  const question = finding(
-    "sku-column",
+  const question = finding[
+    "sku-column"
+  ]`The column ${{ heading: headings[place] }} has your skus in ${{ count }} of the rows that match no item. To find the items by it, use ${offer}.`.at(
     header.line,
-  )`The column ${{ heading: headings[place] }} has your skus in ${{ count }} of the rows that match no item. To find the items by it, use ${offer}.`;
+  );
   return question
     .offering(headings)
     .with({ choices: [{ answer: "skus=none", label: "No, these are not our skus" }] });

@@ -66,10 +66,11 @@ export class CountTally {
     const name = { item: item.name };
     const unplaced = rows.find(lacksLocation);
     if (unplaced && !this.#hasLocation && rows.some(({ stocks }) => stocks))
-      return finding(
-        "missing-location",
+      return finding[
+        "missing-location"
+      ]`The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`.at(
         unplaced.line,
-      )`The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`;
+      );
     const counted = rows.flatMap((row) =>
       rowQuantities(row).map((at) => ({ ...at, line: row.line, bin: row.bin ?? "" })),
     );
@@ -82,10 +83,11 @@ export class CountTally {
       );
     });
     if (uncounted)
-      return finding(
-        "uncounted-bin",
+      return finding[
+        "uncounted-bin"
+      ]`This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`.at(
         uncounted.line,
-      )`This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`;
+      );
     const totals = [...groups].flatMap(([location, group]) => {
       const quantity = countedUnits(group, this.#answers);
       if (quantity !== undefined) return { location, quantity };

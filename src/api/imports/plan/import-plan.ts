@@ -78,10 +78,10 @@ function repeatedRowAdvice({ possibleOptions }: ItemFile, isStock: boolean): Phr
 }
 
 const withoutUnits = skippedRow("it has no units");
-const withoutCount = finding("skipped-row")`The row is skipped, because it has no count.`;
-const onlyOwnStock = finding(
-  "stock-meaning",
-)`Only the bundle's own stock rises, and not that of the items that it uses.`;
+const withoutCount = finding["skipped-row"]`The row is skipped, because it has no count.`;
+const onlyOwnStock = finding[
+  "stock-meaning"
+]`Only the bundle's own stock rises, and not that of the items that it uses.`;
 
 export class ImportPlan {
   /** The numbers of rows by outcome. The reply's schema describes them. */
@@ -145,7 +145,7 @@ export class ImportPlan {
     const outcome = { changed: this.totals.changed, isRefused: findings.problemCount > 0 };
     findings.addUrgent([
       ...(tally instanceof CountTally
-        ? [finding("stock-meaning")`A count replaces all of an item's bins at that location.`]
+        ? [finding["stock-meaning"]`A count replaces all of an item's bins at that location.`]
         : []),
       ...(isRead && !this.#isRepeatedDelivery ? this.#fileQuestions() : []),
       ...fileWarnings(this.#file, job, this.#survey, outcome),
@@ -181,9 +181,9 @@ export class ImportPlan {
       await this.#compareBatch(batch.splice(0));
       if (this.totals.added <= itemsMax) continue;
       this.findings.add(
-        finding(
-          "too-large",
-        )`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
+        finding[
+          "too-large"
+        ]`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
       );
       return false;
     }
@@ -219,9 +219,9 @@ export class ImportPlan {
     const added = this.#locations.added.find(({ name }) => names.includes(name));
     if (added && isEditWithCount(this.#options.job) && !this.#file.shop && this.#file.columns.has("location"))
       questions.unshift(
-        finding(
-          "renamed-location",
-        )`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
+        finding[
+          "renamed-location"
+        ]`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
       );
     this.findings.addUrgent(questions);
     for (const surplus of this.#surpluses) this.findings.add(surplus);
@@ -239,7 +239,7 @@ export class ImportPlan {
       const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
       const prices = phrase` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
       const { words, details } = question;
-      return finding("other-job")`${words}${prices}`.with({
+      return finding["other-job"]`${words}${prices}`.with({
         ...details,
         unasked: phrase`${details.unasked}${prices}`,
       });
@@ -267,7 +267,7 @@ export class ImportPlan {
     }
     if (this.totals.changed + this.findings.problemCount === 0)
       this.findings.add(
-        finding("unknown-item")`The delivery has no units of a known item. Check its skus and quantities.`,
+        finding["unknown-item"]`The delivery has no units of a known item. Check its skus and quantities.`,
       );
   }
 
@@ -311,9 +311,9 @@ export class ImportPlan {
     const [added] = this.#locations.added;
     if (!isOwn || !added || !row.exported?.hadUnitsBesides(rowQuantities(row).map((at) => at.location)))
       return undefined;
-    return finding(
-      "invalid-location",
-    )`The file adds the location ${{ location: added.name }}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
+    return finding[
+      "invalid-location"
+    ]`The file adds the location ${{ location: added.name }}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
   }
 
   /** Records a row's outcome in the plan's totals and findings. Returns the change to write, if there is one. */
@@ -354,7 +354,7 @@ export class ImportPlan {
         compared.kind !== "added" && rowQuantities(row).length > 0,
       );
       return this.findings.add(
-        finding("repeated-item", line)`Line ${{ earlier }} is about the same item. ${advice}`,
+        finding["repeated-item"]`Line ${{ earlier }} is about the same item. ${advice}`.at(line),
       );
     }
     const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);

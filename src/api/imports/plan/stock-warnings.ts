@@ -12,9 +12,9 @@ const deliveryAdvice = phrase`To add a delivery to the stock, use ${useJob("rece
 
 function yesNoColumnFinding(code: FindingCode, { columns }: ItemFile): Finding {
   const heading = columns.get("quantity");
-  return finding(
-    code,
-  )`The column ${{ heading }} has only 0 and 1, which may mean no and yes. If it counts units, use ${useColumn("quantity", heading)}; if not, ${useColumn("quantity", "")} leaves it out.`;
+  return finding[
+    code
+  ]`The column ${{ heading }} has only 0 and 1, which may mean no and yes. If it counts units, use ${useColumn("quantity", heading)}; if not, ${useColumn("quantity", "")} leaves it out.`;
 }
 
 /** Refuses the parameter `setStock` for a file that has no column that clearly counts units. */
@@ -24,12 +24,12 @@ export function setStockProblem(file: ItemFile): Finding | undefined {
   if (file.columns.has("quantity") || file.stores.length > 0 || ignored.length === 0) return undefined;
   const delivered = ignored.filter(isDeliveredHeading);
   if (delivered.length > 0)
-    return finding(
-      "unclear-heading",
-    )`The units under ${{ delivered }} were delivered, so they are not a count of the stock. ${deliveryAdvice}`;
-  return finding(
-    "missing-column",
-  )`Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${{ ignored }}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${useColumn("quantity")}. Otherwise import without ${without("setStock")}.`;
+    return finding[
+      "unclear-heading"
+    ]`The units under ${{ delivered }} were delivered, so they are not a count of the stock. ${deliveryAdvice}`;
+  return finding[
+    "missing-column"
+  ]`Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${{ ignored }}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${useColumn("quantity")}. Otherwise import without ${without("setStock")}.`;
 }
 
 /** What the rows of a file have turned out to contain. */
@@ -47,15 +47,15 @@ export function* fileWarnings(
   rows: RowSurvey,
   { changed, isRefused }: { readonly changed: number; readonly isRefused: boolean },
 ): Iterable<Finding> {
-  yield* file.doubts;
+  yield* file.warnings;
   if (file.mayBeYesNo) yield yesNoColumnFinding("stock-meaning", file);
   // A refused row may have a quantity.
   if (job.kind === "count" && !rows.hasQuantities && !isRefused)
-    yield finding("stock-meaning")`No stock is replaced, because no row has a quantity.`;
+    yield finding["stock-meaning"]`No stock is replaced, because no row has a quantity.`;
   if (rows.hasForeignRows && changed > 0)
-    yield finding(
-      "foreign-export",
-    )`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
+    yield finding[
+      "foreign-export"
+    ]`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
   const count = rows.addedWithoutQuantity;
   if (count === 0) return;
   const advice =
@@ -64,7 +64,7 @@ export function* fileWarnings(
   const why = hasColumn
     ? "the quantity is empty."
     : phrase`no column of quantities was found in the file.${advice}`;
-  yield finding(
-    "stock-meaning",
-  )`${{ count }} new ${count === 1 ? "item starts" : "items start"} with a stock of 0, because ${why}`;
+  yield finding[
+    "stock-meaning"
+  ]`${{ count }} new ${count === 1 ? "item starts" : "items start"} with a stock of 0, because ${why}`;
 }

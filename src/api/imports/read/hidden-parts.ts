@@ -25,10 +25,9 @@ export function hiddenRowsQuestion(
   if (line === undefined) return undefined;
   const hidden = total?.hiddenUnits ?? 0;
   const rows = total ? `${formatUnits(hidden)} in hidden rows` : "hidden rows";
-  const question = finding(
-    "hidden-rows",
-    line,
-  )`The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`;
+  const question = finding[
+    "hidden-rows"
+  ]`The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`.at(line);
   return question.with({
     choices: [
       {
@@ -49,10 +48,8 @@ export function hiddenColumnsQuestion(
 ): Finding | undefined {
   const headings = [...places].flatMap((i) => (sheet?.hiddenColumns.has(i) && header.headings[i]) || []);
   if (headings.length === 0) return undefined;
-  return finding(
-    "hidden-columns",
-    header.line,
-  )`These columns are hidden: ${{ headings }}. Should they be read?`.with({
+  return finding["hidden-columns"]`These columns are hidden: ${{ headings }}. Should they be read?`.with({
+    line: header.line,
     choices: [
       { answer: "hidden-columns=skip", label: "Only the visible columns" },
       { answer: "hidden-columns=read", label: "The hidden columns too" },
@@ -65,9 +62,9 @@ export function hiddenSheetQuestion({ sheet }: FoundTable): Finding | undefined 
   if (!sheet?.isHidden) return undefined;
   const skip = { answer: "hidden-sheet=skip", label: "Only the visible sheets" };
   const read = { answer: "hidden-sheet=read", label: "Yes, read the hidden sheet" };
-  return finding(
-    "hidden-sheet",
-  )`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with({
+  return finding[
+    "hidden-sheet"
+  ]`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with({
     choices: sheet.others.some(({ isHidden }) => !isHidden) ? [skip, read] : [read],
     unasked: phrase`This import reads the hidden sheet ${{ sheet: sheet.name }}.`,
   });

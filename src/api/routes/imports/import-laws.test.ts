@@ -26,8 +26,10 @@ async function openShop(t: TestContext) {
     world,
     "name,sku,size,price,quantity,unit\nShirt,SH-S,S,10,10,\nShirt,SH-L,L,10,10,\nTea,TEA,,12.90,10,kg",
   );
-  const dryRun = async (file: string, query: string) =>
-    (await postImport(world, file, `?dryRun=true&${query}`)).body.data as unknown as DryRun;
+  const dryRun = async (file: string, query: string) => {
+    const { body } = await postImport(world, file, `?dryRun=true&${query}`);
+    return (body.data ?? body.error) as unknown as DryRun;
+  };
   /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
   async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
     const { problems } = await dryRun(file, `${query}&ask=true`);

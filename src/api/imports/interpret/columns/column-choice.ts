@@ -37,9 +37,9 @@ export interface ColumnChoice {
     readonly problem: Finding;
   }[];
   /** Warnings about ignored headings that the user may have meant to import. */
-  readonly doubts: readonly Finding[];
-  /** The one of `doubts` that names a second heading for the quantity. */
-  readonly quantityDoubt: Finding | undefined;
+  readonly warnings: readonly Finding[];
+  /** The one of `warnings` that names a second heading for the quantity. */
+  readonly quantityWarning: Finding | undefined;
 }
 
 /**
@@ -69,8 +69,8 @@ export function chooseColumns(
   }
   const idPlace = findProductIdColumn(table);
   const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
-  const doubts: Finding[] = [];
-  let quantityDoubt: Finding | undefined;
+  const warnings: Finding[] = [];
+  let quantityWarning: Finding | undefined;
   const copies: ColumnChoice["copies"][number][] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
     if (named.has(column) || known.has(column)) continue;
@@ -94,10 +94,10 @@ export function chooseColumns(
     if (other !== undefined) return rivalColumnsProblem(column, [chosen, other], headings);
     if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
       const heading = headings[chosen] ?? "";
-      doubts.push(
-        finding(
-          "unread-column",
-        )`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
+      warnings.push(
+        finding[
+          "unread-column"
+        ]`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
       );
       continue;
     }
@@ -108,34 +108,34 @@ export function chooseColumns(
         problem: rivalColumnsProblem(column, [chosen, copy], headings),
       });
     if (rivals.length > 1 && filled.length < 2)
-      doubts.push(
-        finding(
-          "unread-column",
-        )`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
+      warnings.push(
+        finding[
+          "unread-column"
+        ]`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
       );
     const rival = places.find(
       (i) => !rivals.includes(i) && !salePricePattern.test(normalizeHeading(headings[i] ?? "")),
     );
     if (rival !== undefined && (column === "price" || column === "quantity"))
-      doubts.push(
-        finding(
-          "unread-column",
-        )`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
+      warnings.push(
+        finding[
+          "unread-column"
+        ]`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
       );
-    if (rival !== undefined && column === "quantity") quantityDoubt = doubts.at(-1);
+    if (rival !== undefined && column === "quantity") quantityWarning = warnings.at(-1);
   }
   const quantity = named.has("quantity") ? undefined : columns.get("quantity");
   const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
   if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
-    doubts.push(
-      finding(
-        "unread-column",
-      )`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
+    warnings.push(
+      finding[
+        "unread-column"
+      ]`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
     );
   return {
     columns,
-    doubts,
-    quantityDoubt,
+    warnings,
+    quantityWarning,
     copies,
     ...(idPlace !== undefined && { idPlace }),
     mayBeYesNo: quantity !== undefined && classifyYesNoColumn(quantity, table) === "perhaps",
@@ -203,9 +203,9 @@ function namedColumnIndex(
   if (place !== undefined)
     return other === undefined ? place : rivalColumnsProblem(column, [place, other], headings);
   if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
-  return finding(
-    "missing-column",
-  )`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
+  return finding[
+    "missing-column"
+  ]`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
 }
 
 function rivalColumnsProblem(
@@ -214,9 +214,9 @@ function rivalColumnsProblem(
   headings: readonly string[],
 ): Finding {
   const [first, second] = places.map((place) => useColumnAt(column, place, headings));
-  return finding(
-    "rival-columns",
-  )`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
+  return finding[
+    "rival-columns"
+  ]`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
 }
 
 export const isStocktakeHeading = (heading = ""): boolean =>

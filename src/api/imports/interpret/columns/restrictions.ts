@@ -120,15 +120,11 @@ export function applyRestrictions(
     if (read?.cell.test(cell)) {
       cells[read.column] = read.value;
       note(
-        finding(
-          "restriction",
-        )`The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${{ heading }}. To prevent that, use ${useColumn(read.column, "")}.`,
+        finding.restriction`The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${{ heading }}. To prevent that, use ${useColumn(read.column, "")}.`,
       );
     } else
       note(
-        finding(
-          "restriction",
-        )`${{ heading }} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
+        finding.restriction`${{ heading }} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
       );
   }
   return cells;

@@ -199,9 +199,9 @@ export class LayoutReader implements ShopReader {
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
       note(
-        finding(
-          "adjusted-value",
-        )`The variant's product is not in the file, so it is read as an item by itself.`,
+        finding[
+          "adjusted-value"
+        ]`The variant's product is not in the file, so it is read as an item by itself.`,
       );
     const options = readRowOptions(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
@@ -229,7 +229,7 @@ export class LayoutReader implements ShopReader {
     if (counts.length === 0) {
       if (matchesCondition(row, layout.hasChoices))
         note(
-          finding("adjusted-value")`The file has no rows for the product's variants, so it becomes one item.`,
+          finding["adjusted-value"]`The file has no rows for the product's variants, so it becomes one item.`,
         );
       // Use the product's handle (the shop platform's identifier) as the id. Without a handle, combine name and sku,
       // because neither need be unique by itself.
@@ -239,9 +239,9 @@ export class LayoutReader implements ShopReader {
     }
     if (!isPooled) return "it is a product, whose variants are the items";
     note(
-      finding(
-        "adjusted-value",
-      )`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
+      finding[
+        "adjusted-value"
+      ]`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
     );
     return { id: product.id, cells: { price: "0", retired: "yes" }, isPool: true };
   }
@@ -311,7 +311,7 @@ export class LayoutReader implements ShopReader {
       cells[column] ||= shared[column] ?? "";
     if (surcharge !== undefined && !own.price) cells.price = addSurcharge(cells.price ?? "", row(surcharge));
     if (isPooled) cells.quantity = "";
-    if (parent !== undefined) note(finding("adjusted-value")`The row is read as a variant of its product.`);
+    if (parent !== undefined) note(finding["adjusted-value"]`The row is read as a variant of its product.`);
     return {
       id: [id, ...options.map(({ value }) => value)].join("\n"),
       hint: id,

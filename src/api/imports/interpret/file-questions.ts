@@ -1,4 +1,4 @@
-/** Collects the doubts about a file of items, whose columns are chosen by their headings alone. */
+/** Collects the questions about a file of items, whose columns are chosen by their headings alone. */
 
 import type { DecimalMark } from "../cells/numbers.ts";
 import type { Finding } from "../findings/finding.ts";
@@ -8,9 +8,9 @@ import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
 import { saysCounted, saysDelivered } from "./columns/stock-headings.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { compareCandidates, findCandidatePlaces } from "./quantity-candidates.ts";
-import { areRivals, hiddenUnitsQuestion, jobDoubt, quantityDoubt } from "./stock-doubts.ts";
+import { areRivals, hiddenUnitsQuestion, otherJobQuestion, quantityQuestion } from "./stock-questions.ts";
 import { isExport, quantityPlaces, type TableHeader } from "./table-header.ts";
-import { unitsDoubt } from "./units-doubt.ts";
+import { unitsQuestion } from "./units-question.ts";
 
 interface ImportOptions {
   readonly currency: string;
@@ -19,7 +19,7 @@ interface ImportOptions {
   readonly decimalMark?: DecimalMark;
 }
 
-export async function findImportDoubts(
+export async function findFileQuestions(
   table: FoundTable<TableHeader>,
   options: ImportOptions,
 ): Promise<(Finding | undefined)[]> {
@@ -28,7 +28,7 @@ export async function findImportDoubts(
   const job = options.job.kind;
   // Without a quantity, a file that should replace the stock only edits the items.
   if (job !== "receive" && (job !== "count" || own.length === 0))
-    return [hiddenRowsQuestion({ kind: "edit" }, table), jobDoubt("edit", table, header.headings)];
+    return [hiddenRowsQuestion({ kind: "edit" }, table), otherJobQuestion("edit", table, header.headings)];
   // An export has many numbers of its own. Only a column that somebody has added to it is a rival.
   const added = header.headings.flatMap((heading, i) =>
     !own.includes(i) && (saysCounted(heading) || saysDelivered(heading)) ? [[i]] : [],
@@ -44,10 +44,10 @@ export async function findImportDoubts(
   const read = (rivals ? own : places.flat()).map((i) => header.headings[i] ?? "");
   return [
     hiddenUnitsQuestion(options.job, table, candidates.slice(0, 1)),
-    rivals ? quantityDoubt(job, header, candidates) : undefined,
+    rivals ? quantityQuestion(job, header, candidates) : undefined,
     // `deliveryHeaderProblem` has refused a delivery whose quantity looks like a count.
-    jobDoubt(job, table, job === "count" ? read : []),
+    otherJobQuestion(job, table, job === "count" ? read : []),
     // In a list of items, a unit such as `box` is the one in which the item is sold.
-    job === "receive" ? await unitsDoubt(table, own, options) : undefined,
+    job === "receive" ? await unitsQuestion(table, own, options) : undefined,
   ];
 }

@@ -61,7 +61,7 @@ export function areRivals(
 }
 
 /** The warning assumes that the first candidate was read. */
-export function quantityDoubt(
+export function quantityQuestion(
   job: StockJob,
   header: TableHeader,
   candidates: readonly QuantityCandidate[],
@@ -75,12 +75,11 @@ export function quantityDoubt(
   const totals = choices.map(({ label, units }) => `${JSON.stringify(label)} has ${formatUnits(units)}`);
   const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;
   const unasked = phrase`This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${repairAdvice[job]}`;
-  return finding(
-    "quantity-column",
-    header.line,
-  )`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`.with(
-    { choices, unasked },
-  );
+  return finding[
+    "quantity-column"
+  ]`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`
+    .at(header.line)
+    .with({ choices, unasked });
 }
 
 const jobs = {
@@ -98,8 +97,8 @@ function invoiceAmountHeading(header: TableHeader): string | undefined {
   return headings.some((one) => one !== amount && isPriceHeading(one)) ? amount : undefined;
 }
 
-/** Doubts a file that looks like another job. `read` are the headings of the quantity, or all headings in an edit. */
-export function jobDoubt(
+/** Asks about a file that looks like another job. `read` are the headings of the quantity, or all headings in an edit. */
+export function otherJobQuestion(
   job: keyof typeof jobs,
   { header, sheet }: FoundTable<TableHeader>,
   read: readonly string[],
@@ -133,10 +132,8 @@ export function jobDoubt(
   const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";
   // An export's quantities are the units for sale, so a count would deduct the reserved units again.
   const caution = other === "edit" ? " If so, first empty the quantities that you did not count." : "";
-  return finding(
-    "other-job",
-    header.line,
-  )`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
+  return finding["other-job"]`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
+    line: header.line,
     choices: [{ answer: `job=${job}`, label: `Yes, ${jobs[job].action}` }],
     unasked: phrase`${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
   });
@@ -174,10 +171,10 @@ export async function editedOnHandQuestion(
   if (stores.length === 0)
     choices.unshift({ answer: `quantity=${heading}`, label: `${heading} is the count` });
   const differs = phrase`The column ${{ heading }} differs from the quantities, which leave out held and committed units.`;
-  return finding(
-    "edited-on-hand",
+  return finding[
+    "edited-on-hand"
+  ]`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with({
     line,
-  )`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with({
     choices,
     unasked: phrase`${differs} This import ignores that column. ${repairAdvice.count}`,
   });

@@ -1,4 +1,4 @@
-/** Doubts the numbers in the quantity's column if the rest of the sheet says that they are not the units on the shelf. */
+/** Asks about the numbers in the quantity's column if the rest of the sheet says that they are not the units on the shelf. */
 
 import { foldName } from "../../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
@@ -20,7 +20,7 @@ const advice = {
 } as const;
 
 /** `places` are the columns that are read. One question names the first row of each kind. */
-export async function unitsDoubt(
+export async function unitsQuestion(
   { bytes, encoding, header }: FoundTable<TableHeader>,
   places: readonly number[],
   { job: { kind: job }, hasLocations }: { readonly job: Job; readonly hasLocations?: boolean },
@@ -56,13 +56,12 @@ export async function unitsDoubt(
   });
   const kinds = Object.keys(found) as (keyof typeof advice)[];
   if (kinds.length === 0) return undefined;
-  return finding(
-    "doubtful-units",
-    header.line,
-  )`${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`.with(
-    {
+  return finding[
+    "doubtful-units"
+  ]`${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`
+    .at(header.line)
+    .with({
       choices: [{ answer: "units=confirm", label: "Yes, read them as they are" }],
       unasked: phrase`${Object.values(found).join(" ")} This import reads the quantities as they are. ${repairAdvice[job]}`,
-    },
-  );
+    });
 }
