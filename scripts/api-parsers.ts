@@ -6,14 +6,14 @@ import { present } from "../src/lib/assert.ts";
 
 export interface Schema {
   readonly $ref?: string;
-  readonly type?: string;
+  readonly type?: string | readonly string[];
   readonly const?: string;
   readonly enum?: readonly string[];
   readonly oneOf?: readonly Schema[];
   readonly items?: Schema;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
-  readonly additionalProperties?: Schema;
+  readonly additionalProperties?: Schema | true;
 }
 
 /** How the object that the client library returns differs from the JSON in the server's reply. */
@@ -98,7 +98,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
     optional: ["preview", "previewCount", "format", "skipped", "addedLocations"],
     defaults: { warnings: [] },
   },
-  FileProblem: { omitted: ["headings"], alwaysPresent: ["line"] },
+  FileProblem: { alwaysPresent: ["line"] },
   FileWarning: { alwaysPresent: ["line"] },
   Actor: { alwaysPresent: ["keyId", "buyer"] },
   StockMovement: { defaults: { held: 0 } },
@@ -136,7 +136,10 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
     if (schema.$ref) return `f.nested(${objectParser(referencedSchemaName(schema))})`;
     if (schema.properties) return `f.nested(${objectParser(name, schema, { hasSums })})`;
     if (schema.items) return `f.each(${fieldParser(schema.items, name, hasSums)})`;
+
+    if (schema.additionalProperties === true) return 'f.nested((value) => f.fields(value, "an object"))';
     if (schema.additionalProperties?.type === "string") return "f.textMap";
+    if (Array.isArray(schema.type)) return "f.scalar";
     if (schema.type === "string") return "f.text";
     if (schema.type === "boolean") return "f.flag";
     if (schema.type === "integer" && !hasSums) return "f.integer";

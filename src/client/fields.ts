@@ -72,6 +72,12 @@ export function textMap(from: Fields, name: string): Record<string, string> {
   return Object.fromEntries(Object.keys(all).map((key) => [key, text(all, key)]));
 }
 
+export function scalar(from: Fields, name: string): string | number | boolean | null {
+  const value = from[name];
+  if (value === null || typeof value === "boolean" || typeof value === "number") return value;
+  return text(from, name);
+}
+
 export function optionalText(from: Fields, name: string): string | undefined {
   const value = from[name];
   return typeof value === "string" ? value : undefined;

@@ -498,20 +498,51 @@ export function parsePackingOrder(value: unknown) {
   };
 }
 
+export const optionalOfRemedy = {
+  value: f.text,
+  input: f.word<"heading" | "location" | "text">,
+  units: f.integer,
+};
+
+export function parseRemedy(value: unknown) {
+  const from = f.fields(value, "Remedy");
+  return {
+    label: f.text(from, "label"),
+    parameter: f.text(from, "parameter"),
+    ...f.optionalFields(from, optionalOfRemedy),
+  };
+}
+
+export const optionalOfImportedParcels_problems = {
+  code: f.text,
+  text: f.text,
+  facts: f.nested((value) => f.fields(value, "an object")),
+  remedies: f.each(f.nested(parseRemedy)),
+};
+
 export function parseImportedParcels_problems(value: unknown) {
   const from = f.fields(value, "ImportedParcels.problems");
   return {
     line: f.integer(from, "line"),
     order: f.integer(from, "order"),
     problem: f.text(from, "problem"),
+    ...f.optionalFields(from, optionalOfImportedParcels_problems),
   };
 }
+
+export const optionalOfFileWarning = {
+  code: f.text,
+  text: f.text,
+  facts: f.nested((value) => f.fields(value, "an object")),
+  remedies: f.each(f.nested(parseRemedy)),
+};
 
 export function parseFileWarning(value: unknown) {
   const from = f.fields(value, "FileWarning");
   return {
     warning: f.text(from, "warning"),
     line: f.optionalInteger(from, "line"),
+    ...f.optionalFields(from, optionalOfFileWarning),
   };
 }
 
@@ -559,7 +590,12 @@ export function parseFileProblem_choices(value: unknown) {
 }
 
 export const optionalOfFileProblem = {
+  headings: f.each(f.text),
   choices: f.each(f.nested(parseFileProblem_choices)),
+  code: f.text,
+  text: f.text,
+  facts: f.nested((value) => f.fields(value, "an object")),
+  remedies: f.each(f.nested(parseRemedy)),
 };
 
 export function parseFileProblem(value: unknown) {
@@ -568,6 +604,22 @@ export function parseFileProblem(value: unknown) {
     problem: f.text(from, "problem"),
     line: f.optionalInteger(from, "line"),
     ...f.optionalFields(from, optionalOfFileProblem),
+  };
+}
+
+export const optionalOfChangedValue = {
+  location: f.text,
+};
+
+export function parseChangedValue(value: unknown) {
+  const from = f.fields(value, "ChangedValue");
+  return {
+    line: f.integer(from, "line"),
+    name: f.text(from, "name"),
+    field: f.text(from, "field"),
+    before: f.scalar(from, "before"),
+    after: f.scalar(from, "after"),
+    ...f.optionalFields(from, optionalOfChangedValue),
   };
 }
 
@@ -601,6 +653,8 @@ export function parseImported_unknownItems(value: unknown) {
 export const optionalOfImported = {
   skipped: f.integer,
   addedLocations: f.each(f.nested(parseImported_addedLocations)),
+  preview: f.each(f.nested(parseChangedValue)),
+  previewCount: f.integer,
   format: f.text,
   sheet: f.text,
   delivery: f.nested(parseImported_delivery),
@@ -1612,6 +1666,10 @@ export const optionalOfFileRefusedError_problems = {
   line: f.number,
   headings: f.each(f.text),
   choices: f.each(f.nested(parseFileRefusedError_problems_choices)),
+  code: f.text,
+  text: f.text,
+  facts: f.nested((value) => f.fields(value, "an object")),
+  remedies: f.each(f.nested(parseRemedy)),
 };
 
 export function parseFileRefusedError_problems(value: unknown) {

@@ -29,11 +29,7 @@ export function cellText(cell: string): string {
 /** Returns a finding if a formula has left no value in the cell. `what` names the cell, as in `price`. */
 export function formulaProblem(what: string, cell: string): Finding | undefined {
   if (cell.includes(uncomputedFormula))
-    return finding[
-      "damaged-value"
-    ]`The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.`;
+    return finding.damagedValue`The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.`;
   if (!isErrorValue(cell)) return undefined;
-  return finding[
-    "damaged-value"
-  ]`The ${what} ${{ cell }} is a spreadsheet's error value. Fix the formula in that cell.`;
+  return finding.damagedValue`The ${what} ${{ cell }} is a spreadsheet's error value. Fix the formula in that cell.`;
 }

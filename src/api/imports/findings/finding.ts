@@ -1,6 +1,6 @@
 /**
  * A finding is what a stage of an import reports about a file: a code, its facts and its remedies. It is written as a
- * template, such as finding["unknown-item"]`There is no item ${{ sku }}. Say ${skipUnknown}.` An object in the template
+ * template, such as finding.unknownItem`There is no item ${{ sku }}. Say ${skipUnknown}.` An object in the template
  * is a fact, and a remedy is worded for each interface. So no program needs to read a sentence.
  */
 import { type FindingCode, findingCodes } from "./finding-codes.ts";
@@ -98,12 +98,14 @@ export class Finding {
 
 type FindingTag = (words: TemplateStringsArray, ...parts: readonly TemplatePart[]) => Finding;
 
-const tagOf =
-  (code: FindingCode): FindingTag =>
-  (words, ...parts) =>
-    new Finding(code, phrase(words, ...parts), {});
+type CamelCase<Code> = Code extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Code;
 
-/** The template tag for each code. */
+/** The template tag of each code. `finding.unknownItem` makes a finding with the code `unknown-item`. */
 export const finding = Object.fromEntries(
-  Object.keys(findingCodes).map((code) => [code, tagOf(code as FindingCode)]),
-) as Readonly<Record<FindingCode, FindingTag>>;
+  (Object.keys(findingCodes) as FindingCode[]).map((code): [string, FindingTag] => [
+    code.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+    (words, ...parts) => new Finding(code, phrase(words, ...parts), {}),
+  ]),
+) as { readonly [Code in FindingCode as CamelCase<Code>]: FindingTag };

@@ -57,11 +57,10 @@ export async function findDecimalMark(
         continue;
       }
       const { number } = stripNumberFormatting(cell);
-      ambiguous ??= finding[
-        "decimal-mark"
-      ]`${{ cell }} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point. Use ${useDecimal("comma")} or ${useDecimal("point")}.`.at(
-        line,
-      );
+      ambiguous ??=
+        finding.decimalMark`${{ cell }} may be ${number.replace(/[.,]/, "")} or ${number.replace(",", ".")}, and the file's other numbers do not show which. Say whether its decimal mark is a comma or a point. Use ${useDecimal("comma")} or ${useDecimal("point")}.`.at(
+          line,
+        );
       if (place !== columns.get("price")) continue;
       priceMarks.add(/[.,]/.exec(number)?.[0]);
       impliedMarkOf ??= priceDecimalMark(currency, decimals);
@@ -72,7 +71,7 @@ export async function findDecimalMark(
         if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
     }
   });
-  if (rows === 0) return finding["unreadable-file"]`There are no rows below the column names.`;
+  if (rows === 0) return finding.unreadableFile`There are no rows below the column names.`;
   const [exportedMark, otherExported] = exportedMarks;
   if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
   const [mark = ".", other] = marks.size > 0 ? marks : impliedMarks;

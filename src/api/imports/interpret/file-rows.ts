@@ -62,9 +62,9 @@ export function* readRows(
     const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
     if (totalNamePattern.test(name + sku) && isSum) {
-      yield finding[
-        "total-row"
-      ]`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`.at(line);
+      yield finding.totalRow`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`.at(
+        line,
+      );
       continue;
     }
     sums.priceMinor += priceMinor ?? 0;
@@ -89,7 +89,7 @@ function readRecord(
   if (verdict instanceof Finding) return verdict;
   const own = verdict?.skipped ?? reader.read(cells, given, note);
   if (typeof own === "string") {
-    note(finding["skipped-row"]`The row is skipped, because ${own}.`);
+    note(finding.skippedRow`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
   const row = own.problem ?? readItemRow(line, own, format, note);
@@ -104,10 +104,8 @@ function readRecord(
   }
   if (!cells.some((cell) => /\d/.test(cell))) return undefined;
   if (skip)
-    return finding[
-      "malformed-row"
-    ]`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`;
-  return finding["malformed-row"]`The row has neither a name nor a sku. Add one, or delete the row.`;
+    return finding.malformedRow`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`;
+  return finding.malformedRow`The row has neither a name nor a sku. Add one, or delete the row.`;
 }
 
 /** Merges each item's per-location rows into one row. This keeps all rows in memory. */
@@ -123,9 +121,7 @@ export async function mergeLocationRows(rows: PausableIterable<FileRow>): Promis
   });
   if (isFull())
     return [
-      finding[
-        "too-large"
-      ]`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
+      finding.tooLarge`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
     ];
   return [...others, ...items.rows];
 }

@@ -29,9 +29,7 @@ import { buildTableVariant } from "./table-variant.ts";
 
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 
-const unparsableOptionsWarning = finding[
-  "unread-column"
-]`The options are not read, because they are not like "XL" or "size=42; color=red".`;
+const unparsableOptionsWarning = finding.unreadColumn`The options are not read, because they are not like "XL" or "size=42; color=red".`;
 
 const rowNameKey = (name: string): string => shortenText(nameKey(toSingleLine(name)));
 
@@ -100,9 +98,7 @@ export class GenericRowConverter {
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#rowsByName.get(rowNameKey(name))?.hasSeveralSkus) {
         if (!this.#keepsNames)
-          note(
-            finding["adjusted-value"]`Rows with different skus have this name, so the sku is added to it.`,
-          );
+          note(finding.adjustedValue`Rows with different skus have this name, so the sku is added to it.`);
         identity = { baseName: shortenText(toSingleLine(withoutNumberMarker(name))) };
         cells.name = appendCodeToName(toSingleLine(withoutNumberMarker(name)), sku, note);
       } else cells.name = shortenWithWarning(name, "name", note);
@@ -119,7 +115,7 @@ export class GenericRowConverter {
     if (!name && sku && this.layout.places.length > 0)
       identity = { statedOptions: readRowOptions(this.#cellLookup(record), this.layout) };
     if (htmlTagPattern.test(title)) {
-      note(finding["adjusted-value"]`The description is HTML, of which only the text is read.`);
+      note(finding.adjustedValue`The description is HTML, of which only the text is read.`);
       cells.title = removeInvisibleCharacters(htmlToPlainText(title.slice(0, scannedCharactersMax)));
     }
     return { ...given, cells, identity };

@@ -29,17 +29,11 @@ export function headerProblem(
   namedColumns: UserColumnMapping | undefined,
 ): Finding | undefined {
   if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
-    return finding[
-      "no-item-column"
-    ]`No column has the items' names or skus. Name it "name" or "sku", or choose one of ${{ headings }} with ${useColumn("name")} or ${useColumn("sku")}.`;
+    return finding.noItemColumn`No column has the items' names or skus. Name it "name" or "sku", or choose one of ${{ headings }} with ${useColumn("name")} or ${useColumn("sku")}.`;
   if (columns.has("exported") && isStocktakeHeading(headings[columns.get("quantity") ?? -1]))
-    return finding[
-      "unclear-heading"
-    ]`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${{ ...useJob("count"), message: "--set-stock" }}.`;
+    return finding.unclearHeading`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${{ ...useJob("count"), message: "--set-stock" }}.`;
   if (stores.length > requestLimits.locationsMax)
-    return finding[
-      "too-large"
-    ]`The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
+    return finding.tooLarge`The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
   for (const column of numberColumns) {
     const heading = headings[columns.get(column) ?? -1] ?? "";
     const about = phrase`The column ${{ heading }}`;
@@ -50,9 +44,9 @@ export function headerProblem(
     const sign = [...signs, ...codes].find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
     const another = phrase`Choose another with ${useColumn(column)}, or none with ${useColumn(column, "")}.`;
     if (sign !== undefined && !isPrice)
-      return finding["unclear-heading"]`${about} has amounts of money, not numbers of units. ${another}`;
+      return finding.unclearHeading`${about} has amounts of money, not numbers of units. ${another}`;
     if (sign !== undefined && !mayMeanCurrency(sign, currency))
-      return finding["unclear-heading"]`${about} is not in ${currency}, the market's currency. ${another}`;
+      return finding.unclearHeading`${about} is not in ${currency}, the market's currency. ${another}`;
     const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
     if (isKnown || namedColumns?.has(column)) continue;
     const unclear = headingRemarks(heading, column).find(
@@ -63,9 +57,7 @@ export function headerProblem(
       column === "price"
         ? phrase` If they are in cents, name it "price cents", or use ${useColumn("priceMinor", heading)}.`
         : "";
-    return finding[
-      "unclear-heading"
-    ]`${about} says ${{ unclear }}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${useColumn(column, heading)}.${cents}`;
+    return finding.unclearHeading`${about} says ${{ unclear }}, which may change what its numbers mean. If the numbers are per single unit, name it "${itemColumns[column][0]}", or use ${useColumn(column, heading)}.${cents}`;
   }
   return undefined;
 }
@@ -78,20 +70,16 @@ export function deliveryHeaderProblem(
   const read = [headings[columns.get("quantity") ?? -1] ?? [], stores.map(({ heading }) => heading)].flat();
   const advice = phrase`Name the column of the delivered units "qty received". You can also choose it with ${useColumn("quantity")}.`;
   if (read.length === 0)
-    return finding["missing-column"]`None of ${{ headings }} was recognized as the quantity. ${advice}`;
+    return finding.missingColumn`None of ${{ headings }} was recognized as the quantity. ${advice}`;
   if (namedColumns.has("quantity")) return undefined;
   const isExport = shop !== undefined || inferQuantityMeaning("quantity", headings) === "exported";
   const [bare, rivals] = [read.find(isBareArrivalHeading), headings.filter(isPlainAmountHeading)];
   if (bare !== undefined && rivals.length > 0 && !isExport)
-    return finding[
-      "unclear-heading"
-    ]`The column ${{ bare }} beside ${{ rivals }} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${useColumn("quantity", bare)}.`;
+    return finding.unclearHeading`The column ${{ bare }} beside ${{ rivals }} may have dates or ticks instead of the delivered units. If so, delete it. Otherwise choose it with ${useColumn("quantity", bare)}.`;
   if (read.some(isDeliveredHeading)) return undefined;
   const stocks = read.filter((heading) => isExport || !isPlainAmountHeading(heading));
   if (stocks.length === 0) return undefined;
-  return finding[
-    "unclear-heading"
-  ]`The file seems to have the whole stock under ${{ stocks }}, and a delivery would add it again. ${advice}`;
+  return finding.unclearHeading`The file seems to have the whole stock under ${{ stocks }}, and a delivery would add it again. ${advice}`;
 }
 
 /** Words in a heading's bracketed remark that do not change the meaning of the column's numbers. */

@@ -236,9 +236,7 @@ export async function readItemTable(
     mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     get warnings() {
       const unread = isDelivery || isStock ? [] : yesNoColumns.unread(isIgnored);
-      const warning = finding[
-        "unread-column"
-      ]`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`;
+      const warning = finding.unreadColumn`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`;
       // If the stock changes, `questions` names rival quantities, with their totals.
       const others = header.warnings.filter((warning) => !changesStock || warning !== header.quantityWarning);
       return [...unreadSheetWarnings(table), ...others, ...(unread.length > 0 ? [warning] : [])];
@@ -336,9 +334,7 @@ function dropLocationColumn(header: TableHeader, changesStock: boolean): TableHe
   const advice = changesStock
     ? ""
     : phrase` If it names stores and not shelves, add them with ${useColumn("location", heading)}.`;
-  const warning = finding[
-    "unread-column"
-  ]`${{ heading }} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
+  const warning = finding.unreadColumn`${{ heading }} was not read${changesStock ? " as the location" : ""}, because the market has no locations.${advice}`;
   return { ...header, columns, warnings: [...header.warnings, warning] };
 }
 
@@ -347,11 +343,7 @@ function locationProblem(
   { location }: ItemFileOptions,
 ): Finding | undefined {
   if (columns.has("exported") && (location !== undefined || columns.has("location")))
-    return finding[
-      "wrong-option"
-    ]`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${useColumn("location", "")}` : without("location")}, or delete the column "as exported".`;
+    return finding.wrongOption`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${useColumn("location", "")}` : without("location")}, or delete the column "as exported".`;
   if (location === undefined || stores.length === 0 || columns.has("quantity")) return undefined;
-  return finding[
-    "wrong-option"
-  ]`The file has a column for each location. Leave out ${without("location")}, or choose one column with ${useColumn("quantity")}.`;
+  return finding.wrongOption`The file has a column for each location. Leave out ${without("location")}, or choose one column with ${useColumn("quantity")}.`;
 }

@@ -39,9 +39,9 @@ export class LocationRowMerger {
           ? phrase`Write all of its units at that location in one row.`
           : phrase`To add up the bins of existing items, use ${useJob("count")}. Otherwise write all of its units at that location in one row.`;
     if (typeof joined === "string")
-      return finding[
-        "repeated-item"
-      ]`Line ${before?.line} is about the same item, and ${joined}. ${advice}`.at(line);
+      return finding.repeatedItem`Line ${before?.line} is about the same item, and ${joined}. ${advice}`.at(
+        line,
+      );
     this.rows[index] = joined;
     if (sku !== undefined) this.#rowIndexBySku.set(sku, index);
     if (name !== undefined) this.#rowIndexByName.set(key, index);

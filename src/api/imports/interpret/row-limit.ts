@@ -30,9 +30,7 @@ export async function rowLimitProblem(
     else if (columns.has("location")) count = items.add(places.map((i) => record.cells[i]).join("\n")).size;
     else count++;
     if (count > itemsMax)
-      return finding[
-        "too-large"
-      ]`The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`;
+      return finding.tooLarge`The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`;
   }
   return undefined;
 }

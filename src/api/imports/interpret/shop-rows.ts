@@ -53,9 +53,7 @@ class UniqueNames {
     const isDigits = /^\d+$/.test(name);
     if (hint === "" || (this.#ownerByName.get(key) === owner && !isDigits)) return name;
     note(
-      finding[
-        "adjusted-value"
-      ]`The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
+      finding.adjustedValue`The name ${isDigits ? "has only digits" : "is also used by an earlier row"}, so a code is added to it.`,
     );
     return appendCodeToName(name, hint, note);
   }
@@ -200,11 +198,11 @@ export class ShopRowConverter {
     const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
-      note(finding["adjusted-value"]`The sku is also used by an earlier row, so this item gets no sku.`);
+      note(finding.adjustedValue`The sku is also used by an earlier row, so this item gets no sku.`);
       cells.sku = "";
     }
     if ([...(cells.sku ?? "")].length > requestLimits.skuCodePoints) {
-      note(finding["adjusted-value"]`The sku is too long, so this item gets no sku.`);
+      note(finding.adjustedValue`The sku is too long, so this item gets no sku.`);
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
@@ -237,7 +235,7 @@ export class ShopRowConverter {
     const plain = shortenWithWarning(cleanCellText(given), "name", note);
     const product = this.#productNames.assignUniqueName(plain, productId, productId, note);
     if (all.length > optionsPerItem)
-      note(finding["adjusted-value"]`Only the first ${optionsPerItem} options are kept.`);
+      note(finding.adjustedValue`Only the first ${optionsPerItem} options are kept.`);
     const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
       name: shortenWithWarning(cleanCellText(name), "option", note),
       value: shortenWithWarning(cleanCellText(value), "option", note),
@@ -265,7 +263,7 @@ export class ShopRowConverter {
       };
     const title = shortenWithWarning(this.#lastDescription.text, "title", note);
     if (!corruptedTextPattern.test(title)) return title;
-    note(finding["adjusted-value"]`The description is left out, because a wrong encoding has damaged it.`);
+    note(finding.adjustedValue`The description is left out, because a wrong encoding has damaged it.`);
     return "";
   }
 }

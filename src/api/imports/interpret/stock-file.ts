@@ -56,9 +56,7 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
   const all = await compareCandidates(table, places, options);
   const { line, headings } = header;
   if (all[0] === undefined)
-    return finding[
-      "missing-column"
-    ]`None of ${{ headings }} seems to have numbers of units. Fill them in, or choose their column with ${useColumn("quantity")}.`
+    return finding.missingColumn`None of ${{ headings }} seems to have numbers of units. Fill them in, or choose their column with ${useColumn("quantity")}.`
       .at(line)
       .offering(headings);
 
@@ -123,11 +121,10 @@ async function siteProblems(
   await visitRecords(dataRecords(bytes, encoding, header), ({ cells }) => {
     if (sites.size < 2 && cells[place] && namesItem(cells, header)) sites.add(cells[place]);
   });
-  const problem = finding[
-    "missing-location"
-  ]`The column ${{ heading: headings[place] }} names places, such as ${{ places: [...sites] }}. If they are locations of the market, use ${useColumn("location", headings[place])}. If all belong to one location, use ${useColumn("location", "")}.`.at(
-    line,
-  );
+  const problem =
+    finding.missingLocation`The column ${{ heading: headings[place] }} names places, such as ${{ places: [...sites] }}. If they are locations of the market, use ${useColumn("location", headings[place])}. If all belong to one location, use ${useColumn("location", "")}.`.at(
+      line,
+    );
   const isLocationKnown = !hasLocations || location !== undefined;
   return sites.size <= (isLocationKnown ? 1 : 0) ? [] : [problem.offering(headings)];
 }

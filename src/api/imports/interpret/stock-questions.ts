@@ -75,9 +75,7 @@ export function quantityQuestion(
   const totals = choices.map(({ label, units }) => `${JSON.stringify(label)} has ${formatUnits(units)}`);
   const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;
   const unasked = phrase`This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${repairAdvice[job]}`;
-  return finding[
-    "quantity-column"
-  ]`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`
+  return finding.quantityColumn`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`
     .at(header.line)
     .with({ choices, unasked });
 }
@@ -132,7 +130,7 @@ export function otherJobQuestion(
   const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";
   // An export's quantities are the units for sale, so a count would deduct the reserved units again.
   const caution = other === "edit" ? " If so, first empty the quantities that you did not count." : "";
-  return finding["other-job"]`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
+  return finding.otherJob`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
     line: header.line,
     choices: [{ answer: `job=${job}`, label: `Yes, ${jobs[job].action}` }],
     unasked: phrase`${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
@@ -171,11 +169,11 @@ export async function editedOnHandQuestion(
   if (stores.length === 0)
     choices.unshift({ answer: `quantity=${heading}`, label: `${heading} is the count` });
   const differs = phrase`The column ${{ heading }} differs from the quantities, which leave out held and committed units.`;
-  return finding[
-    "edited-on-hand"
-  ]`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with({
-    line,
-    choices,
-    unasked: phrase`${differs} This import ignores that column. ${repairAdvice.count}`,
-  });
+  return finding.editedOnHand`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with(
+    {
+      line,
+      choices,
+      unasked: phrase`${differs} This import ignores that column. ${repairAdvice.count}`,
+    },
+  );
 }

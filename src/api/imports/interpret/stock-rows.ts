@@ -88,9 +88,7 @@ export function createRowSkipper(header: TableHeader, isDelivery: boolean): RowS
       return { skipped: "it is the sum of rows above" };
     }
     if (saysTotal && (units > 0 || !isItem))
-      return finding[
-        "total-row"
-      ]`This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.`;
+      return finding.totalRow`This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.`;
     ofItem = item === lastItem ? ofItem + units : units;
     all += units;
     section += units;

@@ -68,9 +68,7 @@ function findHeader(
     return recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
   });
   if (best === undefined)
-    return finding[
-      "missing-column"
-    ]`No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${useColumn("name")}.`.offering(
+    return finding.missingColumn`No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${useColumn("name")}.`.offering(
       widest,
     );
   const { separator, line, headings } = best;

@@ -56,9 +56,7 @@ export async function unitsQuestion(
   });
   const kinds = Object.keys(found) as (keyof typeof advice)[];
   if (kinds.length === 0) return undefined;
-  return finding[
-    "doubtful-units"
-  ]`${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`
+  return finding.doubtfulUnits`${kinds.map((kind) => `${found[kind]} ${advice[kind]}`).join(" ")} Or are the quantities right as they are?`
     .at(header.line)
     .with({
       choices: [{ answer: "units=confirm", label: "Yes, read them as they are" }],

@@ -27,13 +27,9 @@ import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts"
 
 const { titlesCompared, rowsPerComparison } = importLimits;
 
-const incompleteComparisonWarning: Finding = finding[
-  "incomplete-check"
-]`Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
+const incompleteComparisonWarning: Finding = finding.incompleteCheck`Only ${titlesCompared} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
 
-const tooManyTitlesProblem: Finding = finding[
-  "too-large"
-]`The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say ${useSimilar("new")}.`;
+const tooManyTitlesProblem: Finding = finding.tooLarge`The file has more than ${titlesCompared} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say ${useSimilar("new")}.`;
 
 /** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
 export interface TitleCorrections {
@@ -72,17 +68,13 @@ const similarFlagAdvice = phrase`If both are the same, say ${useSimilar("same")}
 
 function similarTitleQuestion({ row, item, titles, isVariant }: SimilarPair): Finding {
   const [now, before] = titles && !isVariant ? titles : [row.name ?? "", item.name];
-  return finding[
-    "similar-title"
-  ]`${{ now }} may be ${{ before }} with a corrected title, so its units may count twice. ${similarFlagAdvice}`.at(
+  return finding.similarTitle`${{ now }} may be ${{ before }} with a corrected title, so its units may count twice. ${similarFlagAdvice}`.at(
     row.line,
   );
 }
 
 const similarTitleWarning = ({ row, item }: SimilarPair, advice: Phrase): Finding =>
-  finding[
-    "possible-duplicate"
-  ]`${{ name: row.name ?? "" }} is added beside ${{ item: item.name }}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`.at(
+  finding.possibleDuplicate`${{ name: row.name ?? "" }} is added beside ${{ item: item.name }}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`.at(
     row.line,
   );
 
@@ -200,9 +192,9 @@ export class TitleCorrectionDetector {
   #resolveStraySpelling({ line, stray, usual }: StraySpelling): Finding {
     if (this.#similarRowsMode === "same") this.corrections.titles.set(nameKey(stray), usual);
     const doubt = phrase`The file has both ${{ stray }} and ${{ usual }}, so units may count twice or escape their sale.`;
-    return finding[
-      "similar-title"
-    ]`${doubt} ${this.#refusesLikelyMatches ? similarFlagAdvice : similarOptionAdvice}`.at(line);
+    return finding.similarTitle`${doubt} ${this.#refusesLikelyMatches ? similarFlagAdvice : similarOptionAdvice}`.at(
+      line,
+    );
   }
 
   /**
@@ -222,9 +214,7 @@ export class TitleCorrectionDetector {
       (one) => !isSameName(family(one.item), family(item)) || (one.isVariant && one.item !== variant?.item),
     );
     if (rival !== undefined)
-      return finding[
-        "similar-title"
-      ]`${{ name: row.name ?? "" }} may be ${{ item: item.name }} or ${{ otherItem: rival.item.name }} with a corrected title. If it is one of them, use the market's spelling. If it is new, say ${useSimilar("new")}.`.at(
+      return finding.similarTitle`${{ name: row.name ?? "" }} may be ${{ item: item.name }} or ${{ otherItem: rival.item.name }} with a corrected title. If it is one of them, use the market's spelling. If it is new, say ${useSimilar("new")}.`.at(
         row.line,
       );
     if (chosen === certain || this.#similarRowsMode === "same") {

@@ -64,19 +64,13 @@ export class ImportLocations {
       const after = (at: number) => this.#locationsByName.get(nameKey(pair.slice(at + 1)));
       const at = splits.find(after) ?? splits[0];
       if (!at)
-        return finding[
-          "invalid-location"
-        ]`${byInterface("--same-location", "A renamed location")} must be NAME=EXISTING, such as "Mall=default"; got ${{ pair }}.`;
+        return finding.invalidLocation`${byInterface("--same-location", "A renamed location")} must be NAME=EXISTING, such as "Mall=default"; got ${{ pair }}.`;
       const [name, location] = [pair.slice(0, at), after(at)];
       if (location === undefined) return this.notFoundProblem(pair.slice(at + 1));
       if (nameKey(name) === defaultLocation && location.name !== defaultLocation)
-        return finding[
-          "invalid-location"
-        ]`"default" cannot mean another location. Use ${{ ...nameLocation(""), message: "--location", text: "“Choose the location”" }} instead.`;
+        return finding.invalidLocation`"default" cannot mean another location. Use ${{ ...nameLocation(""), message: "--location", text: "“Choose the location”" }} instead.`;
       if (this.isConfirmedNew(name) || this.#aliases.has(nameKey(name)))
-        return finding[
-          "invalid-location"
-        ]`There are two answers for the location ${{ name }}. Give only one.`;
+        return finding.invalidLocation`There are two answers for the location ${{ name }}. Give only one.`;
       this.#aliases.set(nameKey(name), location);
     }
     return undefined;
@@ -98,9 +92,7 @@ export class ImportLocations {
     );
     return (
       left &&
-      finding[
-        "invalid-location"
-      ]`${{ item: item.name }} has a stock of ${onHand(left)} at ${{ location: left.location }}, which would count twice if that name meant another location. First ${emptyingAdvice(left.location)}. Then repeat this import.`
+      finding.invalidLocation`${{ item: item.name }} has a stock of ${onHand(left)} at ${{ location: left.location }}, which would count twice if that name meant another location. First ${emptyingAdvice(left.location)}. Then repeat this import.`
     );
   }
 
@@ -117,18 +109,14 @@ export class ImportLocations {
     const list = listHeadings(names);
     const choices = list.length <= listedNamesLengthMax ? list : `the market's ${names.length} locations`;
     const advice = meant ? phrase`Did you mean ${{ meant }}?` : `Choose one of ${choices}.`;
-    return finding[
-      "unknown-location"
-    ]`There is no location ${{ name }}. ${advice} A new one must be added first.${remedies}`;
+    return finding.unknownLocation`There is no location ${{ name }}. ${advice} A new one must be added first.${remedies}`;
   }
 
   /** Finds a location that the file names, or adds it if it is new. Returns a finding if neither is possible. */
   findOrAdd({ name: given, sells = true }: LocationInImportFile): LocationDefinition | Finding {
     const known = this.find(given);
     if (known?.sells && !sells)
-      return finding[
-        "invalid-location"
-      ]`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
+      return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     if (!this.#mayAdd) {
       if (this.unknownNames.size < importLimits.listed) this.unknownNames.add(given);
@@ -139,11 +127,9 @@ export class ImportLocations {
     }
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
-    if (wrong !== undefined) return finding["invalid-location"]`The location ${{ name }} ${wrong}.`;
+    if (wrong !== undefined) return finding.invalidLocation`The location ${{ name }} ${wrong}.`;
     if (this.#locationsByName.size === requestLimits.locationsMax)
-      return finding[
-        "invalid-location"
-      ]`The location ${{ name }} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
+      return finding.invalidLocation`The location ${{ name }} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
     return this.#register({ name, sells });
   }
@@ -169,9 +155,7 @@ export class ImportLocations {
           : (this.find(name) ?? this.notFoundProblem(name, phrase` ${advice} ${renamingAdvice(name)}`));
       if (location instanceof Finding) return location;
       if (stocks.has(location.name))
-        return finding[
-          "repeated-item"
-        ]`The item has two quantities for ${{ item: location.name }}, under different names. ${setStock && !shop && columns.has("location") ? binsAdvice : "Write all of its units there under one name."}`;
+        return finding.repeatedItem`The item has two quantities for ${{ item: location.name }}, under different names. ${setStock && !shop && columns.has("location") ? binsAdvice : "Write all of its units there under one name."}`;
       stocks.set(location.name, { location: location.name, quantity });
     }
     const committed = row.committed?.map((at) => ({

@@ -80,11 +80,10 @@ export function itemConflictQuestion([first, ...others]: readonly ItemConflict[]
     lines.length === 0
       ? ""
       : ` So ${lines.length === 1 ? "does line" : "do lines"} ${lines.join(", ")}${others.length > lines.length ? ", and more" : ""}.`;
-  const question = finding[
-    "item-conflict"
-  ]`${describeItemConflict(first)}${more} Correct the file, or choose the column that decides in all such rows.`.at(
-    line,
-  );
+  const question =
+    finding.itemConflict`${describeItemConflict(first)}${more} Correct the file, or choose the column that decides in all such rows.`.at(
+      line,
+    );
   const choices = Array.from(items.keys(), (label) => ({ answer: `item=${label}`, label }));
   return question.with({ choices });
 }

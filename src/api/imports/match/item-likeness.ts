@@ -25,6 +25,4 @@ export const hasOptionsOf = (row: ItemFileRow, { links }: ItemRow): boolean =>
   );
 
 export const formerSkuQuestion = ({ name }: ItemRow): Finding =>
-  finding[
-    "ambiguous-item"
-  ]`The row's product id is the sku of ${{ name }}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
+  finding.ambiguousItem`The row's product id is the sku of ${{ name }}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;

@@ -54,26 +54,24 @@ export class RowQuestions {
     const conflict = phrase`The sku ${{ sku: row.sku }} belongs to ${{ item: item.name }}, but the row's options ${{ options }} ${rival}.`;
     const choices = [{ answer: "variant=sku", label: "The sku decides" }];
     if (isClear) choices.push({ answer: "variant=options", label: "The options decide" });
-    this.#variantQuestion ??= finding[
-      "variant-conflict"
-    ]`${conflict} Correct the file, or choose what decides in all such rows.`.with({
-      line: row.line,
-      choices,
-      unasked: phrase`${conflict} This import follows the sku in all such rows.`,
-    });
+    this.#variantQuestion ??=
+      finding.variantConflict`${conflict} Correct the file, or choose what decides in all such rows.`.with({
+        line: row.line,
+        choices,
+        unasked: phrase`${conflict} This import follows the sku in all such rows.`,
+      });
     return undefined;
   }
 
   questions(): Finding[] {
     const units = phrase`The file has units that may not be single pieces: ${{ units: [...this.#unknownUnits] }}.`;
-    const unitQuestion = finding[
-      "unknown-unit"
-    ]`${units} If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`
-      .at(this.#unknownUnitLine)
-      .with({
-        choices: [{ answer: "unit=confirm", label: "Yes, read them as they are" }],
-        unasked: phrase`${units} This import reads the quantities as they are. ${repairAdvice[this.#job.kind]}`,
-      });
+    const unitQuestion =
+      finding.unknownUnit`${units} If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`
+        .at(this.#unknownUnitLine)
+        .with({
+          choices: [{ answer: "unit=confirm", label: "Yes, read them as they are" }],
+          unasked: phrase`${units} This import reads the quantities as they are. ${repairAdvice[this.#job.kind]}`,
+        });
     return unanswered(this.#job, [
       this.#variantQuestion,
       this.#unknownUnits.size > 0 ? unitQuestion : undefined,

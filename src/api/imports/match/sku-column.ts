@@ -55,11 +55,10 @@ export async function skuColumnQuestion(
     (all, one) => phrase`${all} or ${one}`,
     useColumnAt("sku", place, headings),
   );
-  const question = finding[
-    "sku-column"
-  ]`The column ${{ heading: headings[place] }} has your skus in ${{ count }} of the rows that match no item. To find the items by it, use ${offer}.`.at(
-    header.line,
-  );
+  const question =
+    finding.skuColumn`The column ${{ heading: headings[place] }} has your skus in ${{ count }} of the rows that match no item. To find the items by it, use ${offer}.`.at(
+      header.line,
+    );
   return question
     .offering(headings)
     .with({ choices: [{ answer: "skus=none", label: "No, these are not our skus" }] });

@@ -121,9 +121,7 @@ export class SourceMatcher {
     const key = sourceKey(source.stored);
     const first = this.#linesBySource.get(key) ?? row.line;
     if (first !== row.line)
-      return finding[
-        "repeated-item"
-      ]`Line ${{ first }} is about the same item. Merge them into one row, with all of the item's units.`;
+      return finding.repeatedItem`Line ${{ first }} is about the same item. Merge them into one row, with all of the item's units.`;
     this.#linesBySource.set(key, first);
     const siblings = found.byHandle.get(source.stored.handle) ?? [];
     const known = findItemBySource(source.stored, found);
@@ -158,9 +156,7 @@ export class SourceMatcher {
       if (!isSameName(name, source.coded.name) && !isSameName(name, row.coded?.name))
         this.#file.notes.add(
           row.line,
-          finding[
-            "uncertain-match"
-          ]`The row matches an existing item that has a different name. That item is updated, but not renamed.`,
+          finding.uncertainMatch`The row matches an existing item that has a different name. That item is updated, but not renamed.`,
         );
     }
     const system = item && found.sources.get(item.id)?.system;
@@ -217,9 +213,7 @@ export class SourceMatcher {
     const item = similar ?? items.find((one) => !isRetired(one));
     return (
       item &&
-      finding[
-        "ambiguous-item"
-      ]`The row has the id of ${{ item: item.name }}, but another title. If it is about that item, give both the same sku, or rename the item to ${{ name: plain.name }} first. If it is from another shop, give both different skus.`
+      finding.ambiguousItem`The row has the id of ${{ item: item.name }}, but another title. If it is about that item, give both the same sku, or rename the item to ${{ name: plain.name }} first. If it is from another shop, give both different skus.`
     );
   }
 
@@ -234,9 +228,7 @@ export class SourceMatcher {
     const keepsTitle = isSameName(item.name, plain.name) || isSameName(productNameOf(item), plain.product);
     if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
     if (this.#file.shop?.hasNoIds && hasSameOrCorrectedTitle(row, source, item)) return item;
-    return finding[
-      "ambiguous-item"
-    ]`The sku ${{ sku }} belongs to ${{ item: item.name }}, which has another handle and another title. If the row is about that item, rename the item to ${{ name: plain.name }} first. Otherwise change or empty the row's sku.`;
+    return finding.ambiguousItem`The sku ${{ sku }} belongs to ${{ item: item.name }}, which has another handle and another title. If the row is about that item, rename the item to ${{ name: plain.name }} first. Otherwise change or empty the row's sku.`;
   }
 
   #findUnmatchedItemNamed(name: string, source: RowSource, found: CandidateItems): ItemRow | undefined {
@@ -285,9 +277,7 @@ export class SourceMatcher {
         ? []
         : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
     if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
-    return finding[
-      "ambiguous-item"
-    ]`The row may be about ${{ item: item.name }}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${{ name: coded.name }}. If no row is, give the item any other name.`;
+    return finding.ambiguousItem`The row may be about ${{ item: item.name }}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${{ name: coded.name }}. If no row is, give the item any other name.`;
   }
 
   /**
@@ -305,18 +295,14 @@ export class SourceMatcher {
         ? siblings.find((item) => productNameOf(item) && !isRetired(item) && !this.#isInFile(item, found))
         : undefined;
     if (whole !== undefined)
-      return finding[
-        "ambiguous-item"
-      ]`The row is a product, and the file lacks its variant ${{ item: whole.name }}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
+      return finding.ambiguousItem`The row is a product, and the file lacks its variant ${{ item: whole.name }}, so units may count twice. Add the rows of its variants, or delete this row. If it no longer has variants, retire them.`;
     if (row.source?.handle === undefined) return undefined;
     const missing = siblings.find(
       (item) => !this.#isInFile(item, found) && !isRetired(item) && !(item.sku && row.sku),
     );
     return (
       missing &&
-      finding[
-        "ambiguous-item"
-      ]`The row may be a new variant, or ${{ item: missing.name }} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
+      finding.ambiguousItem`The row may be a new variant, or ${{ item: missing.name }} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
     );
   }
 
@@ -377,7 +363,7 @@ export class SourceMatcher {
     if (name !== plain.name && name !== row.name)
       this.#file.notes.add(
         row.line,
-        finding["adjusted-value"]`Another item has this name, so a code is added to it.`,
+        finding.adjustedValue`Another item has this name, so a code is added to it.`,
       );
     this.#addedNames.add(nameKey(name));
     return name;
@@ -390,10 +376,7 @@ export class SourceMatcher {
   #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: CandidateItems): ItemFileRow {
     const { sku, ...others } = row;
     if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
-    this.#file.notes.add(
-      row.line,
-      finding["adjusted-value"]`Another item has this sku, so this item gets none.`,
-    );
+    this.#file.notes.add(row.line, finding.adjustedValue`Another item has this sku, so this item gets none.`);
     return others;
   }
 }

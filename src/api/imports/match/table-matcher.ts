@@ -52,13 +52,9 @@ interface VariantSearch {
   readonly relatives: ItemsByOptionsMatch;
 }
 
-const unknownOptionsNote = finding[
-  "uncertain-match"
-]`The row is applied to the item of its name, whose size or other options were not known. If it is another variant, give it another name.`;
+const unknownOptionsNote = finding.uncertainMatch`The row is applied to the item of its name, whose size or other options were not known. If it is another variant, give it another name.`;
 
-const otherOptionsNote = finding[
-  "uncertain-match"
-]`The row is applied to the item of its sku, whose size or other options differ. If it is another variant, give it another sku.`;
+const otherOptionsNote = finding.uncertainMatch`The row is applied to the item of its sku, whose size or other options differ. If it is another variant, give it another sku.`;
 
 export class TableMatcher {
   readonly #matchedIds = new Set<number>();
@@ -79,9 +75,7 @@ export class TableMatcher {
       return undefined;
     if (item === undefined) return this.#planNewItem(search);
     if (row.isPool && variants.length > 0 && !isRetired(item))
-      return finding[
-        "ambiguous-item"
-      ]`The row is ambiguous: it may describe the item ${{ item: item.name }}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
+      return finding.ambiguousItem`The row is ambiguous: it may describe the item ${{ item: item.name }}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
     this.#matchedIds.add(item.id);
     // An earlier import may have ignored the options column, and appended the sku to the item's name instead. Such an
     // item keeps its name, and is not added to the product.
@@ -101,9 +95,7 @@ export class TableMatcher {
     const isAtOdds = bySku !== undefined && ![same, fewer, unclear].some((some) => some.includes(item));
     const [other] = variant.options.length > 0 || !isKnown ? [...same, ...fewer] : [];
     if (isAtOdds && other !== undefined)
-      return finding[
-        "sku-conflict"
-      ]`The sku ${{ sku: row.sku ?? "" }} belongs to ${{ item: item.name }}, but the row's name and options mean ${{ otherItem: other.name }}. Correct the row, or empty its sku.`;
+      return finding.skuConflict`The sku ${{ sku: row.sku ?? "" }} belongs to ${{ item: item.name }}, but the row's name and options mean ${{ otherItem: other.name }}. Correct the row, or empty its sku.`;
     const product = row.product && ((isRelative && productNameOf(item)) || productNameForRow(search));
     // A row that lists only some of the item's options must not remove its other options.
     const hasFewer = relatives.fewer?.includes(item);
@@ -179,27 +171,21 @@ export class TableMatcher {
     const joins = options.length > 0 && !row.product && family.size > 0 && same.length === 0;
     if (base && !family.has(base) && (row.product || joins || base.sku === undefined)) rivals.push(base);
     if (joins) {
-      const note = finding[
-        "uncertain-match"
-      ]`The market has this name with other options, so the row is added as another variant.`;
+      const note = finding.uncertainMatch`The market has this name with other options, so the row is added as another variant.`;
       return { row: { ...row, ...names, options }, rivals, note };
     }
     if (row.product) return { row: names === variant.coded ? { ...row, ...names } : row, rivals };
     const isTaken = found.items.withName(row.name ?? "") !== undefined;
     const mayBeProduct = variants.length > 0 && (!row.sku || (beside?.variants ?? 0) < variants.length);
     if ((options.length === 0 && mayBeProduct) || (isTaken && !row.sku))
-      return finding[
-        "ambiguous-item"
-      ]`The market has ${{ item: variant.name }} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+      return finding.ambiguousItem`The market has ${{ item: variant.name }} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return {
       row: isTaken ? { ...row, name: appendCodeToName(variant.name, row.sku ?? "") } : row,
       source: isSameName(row.name, variant.name) ? this.#reserveSource(search) : undefined,
       rivals,
       note:
         beside &&
-        finding[
-          "uncertain-match"
-        ]`The row has no options, and is added as an item beside the variants of its name. If it only sums them up, delete it.`,
+        finding.uncertainMatch`The row has no options, and is added as an item beside the variants of its name. If it only sums them up, delete it.`,
     };
   }
 

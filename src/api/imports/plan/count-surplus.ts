@@ -23,9 +23,7 @@ export function countSurplusQuestion(
     const elsewhere = onHand(item) - onHand(stockAt(item));
     if (hasLocation || row.namesDefault || row.stocks || row.quantity === undefined || elsewhere <= 0)
       return undefined;
-    return finding[
-      "count-surplus"
-    ]`${about} keeps ${{ elsewhere }} units at other locations than "default", besides the counted ${row.quantity}. Say where you counted, ${nameLocation("default")}.`;
+    return finding.countSurplus`${about} keeps ${{ elsewhere }} units at other locations than "default", besides the counted ${row.quantity}. Say where you counted, ${nameLocation("default")}.`;
   }
   for (const { location, quantity } of rowQuantities(row)) {
     const place = stockAt(item, location);
@@ -35,9 +33,7 @@ export function countSurplusQuestion(
     const isEdited = quantity !== row.exported.stockAt(location).quantity;
     const after = added + (isEdited ? onHand(place) : place.quantity);
     if (after > quantity)
-      return finding[
-        "count-surplus"
-      ]`${about} ends with ${{ after }} units where the file has ${{ quantity }}, because only the edits of an export are applied, as differences. ${countedExportAdvice} Otherwise import without ${without("setStock")}.`;
+      return finding.countSurplus`${about} ends with ${{ after }} units where the file has ${{ quantity }}, because only the edits of an export are applied, as differences. ${countedExportAdvice} Otherwise import without ${without("setStock")}.`;
   }
   return undefined;
 }

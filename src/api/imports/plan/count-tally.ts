@@ -66,9 +66,7 @@ export class CountTally {
     const name = { item: item.name };
     const unplaced = rows.find(lacksLocation);
     if (unplaced && !this.#hasLocation && rows.some(({ stocks }) => stocks))
-      return finding[
-        "missing-location"
-      ]`The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`.at(
+      return finding.missingLocation`The row names no location, unlike other rows of ${name}. Fill in its location, or empty its quantity if it is their total.`.at(
         unplaced.line,
       );
     const counted = rows.flatMap((row) =>
@@ -83,9 +81,7 @@ export class CountTally {
       );
     });
     if (uncounted)
-      return finding[
-        "uncounted-bin"
-      ]`This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`.at(
+      return finding.uncountedBin`This bin of ${name} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`.at(
         uncounted.line,
       );
     const totals = [...groups].flatMap(([location, group]) => {

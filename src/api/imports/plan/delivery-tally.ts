@@ -73,14 +73,10 @@ export class DeliveryTally {
   /** Gives a row's units to its item, or returns a finding. The locations must be spelt as in the market. */
   receive(row: ItemFileRow, item: ItemRow): Finding | undefined {
     if (item.links?.hasNoStock)
-      return finding[
-        "no-own-stock"
-      ]`${{ item: item.name }} has no stock of its own. List the items that it uses instead.`;
+      return finding.noOwnStock`${{ item: item.name }} has no stock of its own. List the items that it uses instead.`;
     const other = item.places?.find(({ location, isAside }) => location !== defaultLocation && !isAside);
     if (other && row.quantity && !row.namesDefault && !this.#hasLocation)
-      return finding[
-        "missing-location"
-      ]`${{ item: item.name }} is stocked at ${{ location: other.location }}, and the row names no location. Say where its units arrived, ${nameLocation(other.location)}.`;
+      return finding.missingLocation`${{ item: item.name }} is stocked at ${{ location: other.location }}, and the row names no location. Say where its units arrived, ${nameLocation(other.location)}.`;
     const entry = this.#received.get(item.id) ?? { line: row.line, item, units: new Map<string, number>() };
     this.#received.set(item.id, entry);
     for (const { location, quantity } of deliveredQuantities(row)) {

@@ -66,18 +66,12 @@ export class ImportLinks {
     for (const { name, units } of uses) {
       const pool = this.#findComponent(name);
       if (pool === undefined)
-        return finding[
-          "invalid-link"
-        ]`The row uses ${{ name }}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
+        return finding.invalidLink`The row uses ${{ name }}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
       const { id } = pool;
       if (pool.hasUses || (id !== undefined && this.#bundleIds.has(id)))
-        return finding[
-          "invalid-link"
-        ]`${{ item: pool.name }} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
+        return finding.invalidLink`${{ item: pool.name }} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
       if (user !== undefined && this.#componentIds.has(user))
-        return finding[
-          "invalid-link"
-        ]`This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.`;
+        return finding.invalidLink`This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.`;
       if (id !== undefined) this.#componentIds.add(id);
       resolved.push({
         item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
@@ -99,14 +93,10 @@ export class ImportLinks {
     const product = this.#products.get(key) ?? { variants: 0, first: request };
     this.#products.set(key, product);
     if (++product.variants === requestLimits.variantsPerProduct + 1)
-      return finding[
-        "invalid-link"
-      ]`The product ${{ item: request.name }} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
+      return finding.invalidLink`The product ${{ item: request.name }} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
     const { terms } = product.first;
     if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
-      return finding[
-        "invalid-link"
-      ]`The product ${{ item: request.name }} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
+      return finding.invalidLink`The product ${{ item: request.name }} has other terms of sale in its first row than in this one. Give the product terms only in the first row, or identically in all rows.`;
     return terms === undefined ? request : { ...request, terms };
   }
 

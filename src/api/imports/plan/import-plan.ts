@@ -14,6 +14,7 @@ import { importLimits } from "../findings/limits.ts";
 import { useJob } from "../findings/remedies.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
 import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { TitleCorrections } from "../match/corrected-titles.ts";
@@ -78,10 +79,8 @@ function repeatedRowAdvice({ possibleOptions }: ItemFile, isStock: boolean): Phr
 }
 
 const withoutUnits = skippedRow("it has no units");
-const withoutCount = finding["skipped-row"]`The row is skipped, because it has no count.`;
-const onlyOwnStock = finding[
-  "stock-meaning"
-]`Only the bundle's own stock rises, and not that of the items that it uses.`;
+const withoutCount = finding.skippedRow`The row is skipped, because it has no count.`;
+const onlyOwnStock = finding.stockMeaning`Only the bundle's own stock rises, and not that of the items that it uses.`;
 
 export class ImportPlan {
   /** The numbers of rows by outcome. The reply's schema describes them. */
@@ -116,6 +115,7 @@ export class ImportPlan {
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals },
       requiresLocation: options.requiresLocation === true && file.stores.length === 0,
+      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}`,
       aside: locations.notForSaleNames,
       meaningAt: (location) => meaningAt(namesInFile.get(location) ?? location),
       ...(shop && { shopFile: shop.isInventory ? "inventory" : "catalog" }),
@@ -145,7 +145,7 @@ export class ImportPlan {
     const outcome = { changed: this.totals.changed, isRefused: findings.problemCount > 0 };
     findings.addUrgent([
       ...(tally instanceof CountTally
-        ? [finding["stock-meaning"]`A count replaces all of an item's bins at that location.`]
+        ? [finding.stockMeaning`A count replaces all of an item's bins at that location.`]
         : []),
       ...(isRead && !this.#isRepeatedDelivery ? this.#fileQuestions() : []),
       ...fileWarnings(this.#file, job, this.#survey, outcome),
@@ -181,9 +181,7 @@ export class ImportPlan {
       await this.#compareBatch(batch.splice(0));
       if (this.totals.added <= itemsMax) continue;
       this.findings.add(
-        finding[
-          "too-large"
-        ]`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
+        finding.tooLarge`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
       );
       return false;
     }
@@ -219,9 +217,7 @@ export class ImportPlan {
     const added = this.#locations.added.find(({ name }) => names.includes(name));
     if (added && isEditWithCount(this.#options.job) && !this.#file.shop && this.#file.columns.has("location"))
       questions.unshift(
-        finding[
-          "renamed-location"
-        ]`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
+        finding.renamedLocation`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
       );
     this.findings.addUrgent(questions);
     for (const surplus of this.#surpluses) this.findings.add(surplus);
@@ -239,7 +235,7 @@ export class ImportPlan {
       const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
       const prices = phrase` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
       const { words, details } = question;
-      return finding["other-job"]`${words}${prices}`.with({
+      return finding.otherJob`${words}${prices}`.with({
         ...details,
         unasked: phrase`${details.unasked}${prices}`,
       });
@@ -267,7 +263,7 @@ export class ImportPlan {
     }
     if (this.totals.changed + this.findings.problemCount === 0)
       this.findings.add(
-        finding["unknown-item"]`The delivery has no units of a known item. Check its skus and quantities.`,
+        finding.unknownItem`The delivery has no units of a known item. Check its skus and quantities.`,
       );
   }
 
@@ -311,9 +307,7 @@ export class ImportPlan {
     const [added] = this.#locations.added;
     if (!isOwn || !added || !row.exported?.hadUnitsBesides(rowQuantities(row).map((at) => at.location)))
       return undefined;
-    return finding[
-      "invalid-location"
-    ]`The file adds the location ${{ location: added.name }}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
+    return finding.invalidLocation`The file adds the location ${{ location: added.name }}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
   }
 
   /** Records a row's outcome in the plan's totals and findings. Returns the change to write, if there is one. */
@@ -354,7 +348,7 @@ export class ImportPlan {
         compared.kind !== "added" && rowQuantities(row).length > 0,
       );
       return this.findings.add(
-        finding["repeated-item"]`Line ${{ earlier }} is about the same item. ${advice}`.at(line),
+        finding.repeatedItem`Line ${{ earlier }} is about the same item. ${advice}`.at(line),
       );
     }
     const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);

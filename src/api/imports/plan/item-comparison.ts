@@ -82,7 +82,7 @@ export type ItemDifference = Extract<RowComparison, { readonly links: LinksChang
 
 export const skippedRow = (reason: string): RowComparison => ({
   kind: "skipped",
-  note: finding["skipped-row"]`The row is skipped, because ${reason}.`,
+  note: finding.skippedRow`The row is skipped, because ${reason}.`,
 });
 
 export function compareRow(
@@ -107,14 +107,10 @@ export function compareRow(
       exported.had("name", before.name) ||
       (before.sku !== undefined && exported.had("sku", before.sku));
     if (!isExported)
-      return finding[
-        "outdated-export"
-      ]`${{ name: name ?? sku ?? "" }} was renamed since this file was exported. Export the items again, and edit the new file.`;
+      return finding.outdatedExport`${{ name: name ?? sku ?? "" }} was renamed since this file was exported. Export the items again, and edit the new file.`;
     if (bySku !== undefined && bySku !== before) return skuTakenProblem(bySku);
     if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
-      return finding[
-        "sku-conflict"
-      ]`There is another item ${{ item: byName.name }} already. Choose another name.`;
+      return finding.skuConflict`There is another item ${{ item: byName.name }} already. Choose another name.`;
     return compareItem(row, before, options);
   }
   if (bySku !== undefined && byName !== undefined && bySku !== byName) return skuTakenProblem(bySku);
@@ -131,15 +127,11 @@ export function compareRow(
     return compared;
   const difference = phrase`${{ sku: sku ?? "" }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
   if (options.hasMereIds)
-    return finding[
-      "sku-conflict"
-    ]`The id ${difference} If the id column contains your skus, confirm that with ${useColumn("sku")}. Otherwise add ${useColumn("sku", "")} to match items by name.`;
+    return finding.skuConflict`The id ${difference} If the id column contains your skus, confirm that with ${useColumn("sku")}. Otherwise add ${useColumn("sku", "")} to match items by name.`;
   return "edit" in compared
     ? {
         ...compared,
-        warning: finding[
-          "uncertain-match"
-        ]`The sku ${difference} The row is applied to that item, which keeps its name.`,
+        warning: finding.uncertainMatch`The sku ${difference} The row is applied to that item, which keeps its name.`,
       }
     : compared;
 }
@@ -163,9 +155,7 @@ export function scientificNotationSkuWarning(
   const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
   return (
     item &&
-    finding[
-      "uncertain-match"
-    ]`A spreadsheet may have turned the sku ${{ sku: item.sku ?? "" }} into the number ${{ otherSku: sku }}. The item ${{ item: item.name }} keeps its sku. If so, format the column as text, and enter the codes again.`
+    finding.uncertainMatch`A spreadsheet may have turned the sku ${{ sku: item.sku ?? "" }} into the number ${{ otherSku: sku }}. The item ${{ item: item.name }} keeps its sku. If so, format the column as text, and enter the codes again.`
   );
 }
 
@@ -185,15 +175,11 @@ export function ignoredOptionColumnsWarning(
     (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
   )
     return undefined;
-  return finding[
-    "uncertain-match"
-  ]`The row changes the item with the same name, and its cells under ${{ unread }} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${useColumn("options")}.`;
+  return finding.uncertainMatch`The row changes the item with the same name, and its cells under ${{ unread }} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${useColumn("options")}.`;
 }
 
 const skuTakenProblem = ({ sku = "", name }: ItemRow): Finding =>
-  finding[
-    "sku-conflict"
-  ]`The sku ${{ sku }} belongs to ${{ name }}, but the row is about another item. Correct one of them.`;
+  finding.skuConflict`The sku ${{ sku }} belongs to ${{ name }}, but the row is about another item. Correct one of them.`;
 
 function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowComparison {
   const { columns, shopFile, job } = options;
@@ -202,25 +188,17 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
   if (options.skipUnknown) return { kind: "unknown" };
   const orSkip = phrase`To skip such rows, say ${skipUnknown}.`;
   if (isStockJob(job) || job.kind === "receive")
-    return finding[
-      "unknown-item"
-    ]`There is no item ${sku === undefined ? { name: name ?? "" } : phrase`with the sku ${{ sku }}`}, and a ${job.kind === "receive" ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`;
+    return finding.unknownItem`There is no item ${sku === undefined ? { name: name ?? "" } : phrase`with the sku ${{ sku }}`}, and a ${job.kind === "receive" ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`;
   if (shopFile === "inventory")
-    return finding[
-      "unknown-item"
-    ]`There is no item ${name === undefined ? phrase`with the sku ${{ sku: sku ?? "" }}` : { name }}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`;
+    return finding.unknownItem`There is no item ${name === undefined ? phrase`with the sku ${{ sku: sku ?? "" }}` : { name }}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`;
   if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
     return skippedRow("it has no price");
   const needs = (column: "name" | "price", isFound: boolean): Phrase =>
     phrase`the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : phrase` If the file has a column of ${column}s, select it with ${useColumn(column)}.`} ${orSkip}`;
   if (name === undefined)
-    return finding[
-      "unknown-item"
-    ]`There is no item with the sku ${{ sku: sku ?? "" }}, and ${needs("name", columns.has("name"))}`;
+    return finding.unknownItem`There is no item with the sku ${{ sku: sku ?? "" }}, and ${needs("name", columns.has("name"))}`;
   if (priceMinor === undefined)
-    return finding[
-      "unknown-item"
-    ]`There is no item ${{ name }}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`;
+    return finding.unknownItem`There is no item ${{ name }}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`;
   const wrong =
     textFieldProblem("name", name) ??
     (title && textFieldProblem("title", title)) ??
@@ -257,21 +235,15 @@ function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowCompariso
 const corruptedSkuProblem = (sku: string): Finding => corruptedTextProblem("sku", sku, "number");
 
 const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): Finding =>
-  finding[
-    "damaged-value"
-  ]`The ${field} ${{ text }} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
+  finding.damagedValue`The ${field} ${{ text }} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
 
 /** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
 const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): Finding =>
-  finding[
-    "sku-conflict"
-  ]`${{ name }} has the sku ${{ sku }}, not ${{ text }}. If the skus are not yours, leave their column out with ${useColumn("sku", "")}. To replace a sku, export the items and edit it there.`;
+  finding.skuConflict`${{ name }} has the sku ${{ sku }}, not ${{ text }}. If the skus are not yours, leave their column out with ${useColumn("sku", "")}. To replace a sku, export the items and edit it there.`;
 
 /** The error for a price that seems to confuse cents with whole currency units. */
 const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): Finding =>
-  finding[
-    "price-unit"
-  ]`The price of ${{ name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${useColumn(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
+  finding.priceUnit`The price of ${{ name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${useColumn(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
 
 /** Returns a finding if the field's new text is invalid. */
 function textFieldProblem(field: TextField, text: string): Finding | undefined {
@@ -286,13 +258,11 @@ function textFieldProblem(field: TextField, text: string): Finding | undefined {
     field === "title" || field === "topic"
       ? phrase` Correct it, or leave the column out with ${useColumn(field, "")}.`
       : "";
-  return wrong === undefined
-    ? undefined
-    : finding["invalid-value"]`The ${field} ${{ value }} ${wrong}.${advice}`;
+  return wrong === undefined ? undefined : finding.invalidValue`The ${field} ${{ value }} ${wrong}.${advice}`;
 }
 
 const priceProblem = ({ priceMinor = 0 }: ItemFileRow): Finding | undefined =>
-  priceMinor > requestLimits.priceMinorMax ? finding["invalid-value"]`The price is too high.` : undefined;
+  priceMinor > requestLimits.priceMinorMax ? finding.invalidValue`The price is too high.` : undefined;
 
 type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
@@ -306,9 +276,7 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "name" && row.exported === undefined) continue;
     if (text === undefined) {
       if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
-        return finding[
-          "invalid-value"
-        ]`The ${field} of ${{ item: item.name }} cannot be removed, only replaced. Fill in its empty cell.`;
+        return finding.invalidValue`The ${field} of ${{ item: item.name }} cannot be removed, only replaced. Fill in its empty cell.`;
       continue;
     }
     if (!isEdited(field, text, current, row)) continue;

@@ -29,23 +29,23 @@ function parseTermCell(
       if (yesPattern.test(cell)) return { value: true };
       return noPattern.test(cell)
         ? { value: null }
-        : finding["invalid-value"]`"${column}" must be yes or no, not ${{ cell }}.`;
+        : finding.invalidValue`"${column}" must be yes or no, not ${{ cell }}.`;
     case "count": {
       const limit = Number(cell);
       return limit >= 1 && limit <= requestLimits.stockMax
         ? { value: limit }
-        : finding["invalid-value"]`${cell} is not a valid limit on units.`;
+        : finding.invalidValue`${cell} is not a valid limit on units.`;
     }
     case "time": {
       const read = readValue(time, cell, "The time");
-      return "status" in read ? finding["invalid-value"]`${read.message}.` : read;
+      return "status" in read ? finding.invalidValue`${read.message}.` : read;
     }
     case "text": {
       const text = comparableText(cell);
       const wrong = textProblem(text) ?? newTextProblem(text);
       return wrong === undefined
         ? { value: text }
-        : finding["invalid-value"]`The ${column} ${{ text }} ${wrong}.`;
+        : finding.invalidValue`The ${column} ${{ text }} ${wrong}.`;
     }
   }
 }
@@ -95,5 +95,5 @@ export function saleDatesProblem(
     return undefined;
   return columns.every((column, i) => times[i] === current?.[column])
     ? undefined
-    : finding["invalid-value"]`${wrong}.`;
+    : finding.invalidValue`${wrong}.`;
 }

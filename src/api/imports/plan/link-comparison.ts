@@ -71,17 +71,13 @@ function changedProduct(
   const hasTerms = isEdited("productTerms", formatPairsCell(row.productTerms));
   if (name === undefined)
     return hasOptions || hasTerms
-      ? finding[
-          "invalid-link"
-        ]`The row has options or product terms, but no product. Fill in its product column.`
+      ? finding.invalidLink`The row has options or product terms, but no product. Fill in its product column.`
       : undefined;
   if (!joins && hasTerms)
-    return finding[
-      "invalid-link"
-    ]`An import cannot change the terms of the product ${{ name }}. Change them ${byInterface("with PATCH /product-groups", "on the product's page")}, and undo the edit here, or delete the column "product terms".`;
+    return finding.invalidLink`An import cannot change the terms of the product ${{ name }}. Change them ${byInterface("with PATCH /product-groups", "on the product's page")}, and undo the edit here, or delete the column "product terms".`;
   if (!joins && !hasOptions) return undefined;
   const wrong = joins ? (textProblem(name) ?? newNameProblem(name)) : undefined;
-  if (wrong !== undefined) return finding["invalid-link"]`The product ${{ name }} ${wrong}.`;
+  if (wrong !== undefined) return finding.invalidLink`The product ${{ name }} ${wrong}.`;
   const options = hasOptions ? readOptions(row.options ?? []) : undefined;
   if (options instanceof Finding) return options;
   const terms = joins && row.productTerms !== undefined ? readProductTerms(row.productTerms) : undefined;
@@ -91,22 +87,20 @@ function changedProduct(
 
 function readOptions(pairs: readonly Pair[]): readonly Pair[] | Finding {
   if (pairs.length > optionsPerItem)
-    return finding["invalid-link"]`An item can have at most ${optionsPerItem} options.`;
+    return finding.invalidLink`An item can have at most ${optionsPerItem} options.`;
   const options = pairs.map(({ name, value }) => ({
     name: comparableText(name),
     value: comparableText(value),
   }));
   for (const { name, value } of options) {
     if (name === "" || value === "")
-      return finding[
-        "invalid-link"
-      ]`The option ${{ option: name + value }} needs a name and a value, as in "size=42; color=red".`;
+      return finding.invalidLink`The option ${{ option: name + value }} needs a name and a value, as in "size=42; color=red".`;
     const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
     if (wrong !== undefined)
-      return finding["invalid-link"]`The option ${{ value: `${name}=${value}` }} ${wrong}.`;
+      return finding.invalidLink`The option ${{ value: `${name}=${value}` }} ${wrong}.`;
   }
   return hasRepeatedName(options.map(({ name }) => name))
-    ? finding["invalid-link"]`The row has an option twice. Delete one.`
+    ? finding.invalidLink`The row has an option twice. Delete one.`
     : options;
 }
 
@@ -115,9 +109,7 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | Findi
   for (const { name, value } of pairs) {
     const column = productTermNames.find((one) => one === findColumnByName(name));
     if (column === undefined || (termKindOf(column) === "count" && !/^\d+$/.test(value)))
-      return finding[
-        "invalid-link"
-      ]`${{ value: `${name}=${value}` }} is not a product term. Write terms as in "max per customer=1; retired=no".`;
+      return finding.invalidLink`${{ value: `${name}=${value}` }} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[column] = value;
   }
   const row = { line: 0, terms };
@@ -131,19 +123,15 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | Findi
 
 function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | Finding {
   if (pairs.length > usesPerItem)
-    return finding["invalid-link"]`The uses column can list at most ${usesPerItem} items.`;
+    return finding.invalidLink`The uses column can list at most ${usesPerItem} items.`;
   const uses = pairs.map(({ name, value }) => ({
     name,
     units: /^\d*$/.test(value) ? Number(value || 1) : 0,
   }));
   const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
   if (wrong !== undefined)
-    return finding[
-      "invalid-link"
-    ]`The use of ${{ item: wrong.name }} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
+    return finding.invalidLink`The use of ${{ item: wrong.name }} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
   return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
-    ? finding[
-        "invalid-link"
-      ]`The row uses an item twice. List it once in the uses column, with the sum of the units.`
+    ? finding.invalidLink`The row uses an item twice. List it once in the uses column, with the sum of the units.`
     : uses;
 }

@@ -49,9 +49,7 @@ export function buildFulfillCommand(
   const { order, tracking, location } = rows[0] as ParcelRow;
   const lines = rows.flatMap(({ units }) => units ?? []);
   if (hasDuplicateLine(lines) || (lines.length > 0 && lines.length < rows.length))
-    return finding[
-      "parcel-conflict"
-    ]`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
+    return finding.parcelConflict`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
   const isOneLocation = new Set(rows.map((row) => foldName(row.location ?? ""))).size === 1;
   const { parts } = booked;
   const isAsBooked = ({ units, location: named }: ParcelRow): boolean =>
@@ -60,9 +58,7 @@ export function buildFulfillCommand(
   const isWhole = isOneLocation && location !== undefined;
   const picked = listed && !isWhole ? rows.flatMap((row) => partsOfRow(state.order, row)) : [];
   if (!isOneLocation && picked.length === 0 && !rows.every(isAsBooked))
-    return finding[
-      "parcel-conflict"
-    ]`The rows with this tracking text name several locations. Name one, or give each location's units their own tracking text.`;
+    return finding.parcelConflict`The rows with this tracking text name several locations. Name one, or give each location's units their own tracking text.`;
   return {
     kind: "fulfill",
     order,
@@ -90,20 +86,14 @@ export function followPickList(
   const onceAfter = parcelsWithTracking(state, given.tracking).at(-1)?.id;
   // A text with a digit is a label's number, and names one parcel. A word such as "untracked" may name several.
   if (recorded === "changed" || (onceAfter !== undefined && /\d/.test(given.tracking)))
-    return finding[
-      "parcel-conflict"
-    ]`The order has a parcel with this tracking text and other units. Undo it on the order's page, or give this parcel its own text.`;
+    return finding.parcelConflict`The order has a parcel with this tracking text and other units. Undo it on the order's page, or give this parcel its own text.`;
   const withZeros = [...currentTracking(state).values()].find(
     (text) => text !== given.tracking && text.replace(/^0+/, "") === given.tracking,
   );
   if (withZeros !== undefined)
-    return finding[
-      "parcel-conflict"
-    ]`The order has a parcel with the tracking text ${{ withZeros }}. A spreadsheet may have dropped its leading zeros: format the column as text, and paste it again.`;
+    return finding.parcelConflict`The order has a parcel with the tracking text ${{ withZeros }}. A spreadsheet may have dropped its leading zeros: format the column as text, and paste it again.`;
   if (wasReplaced(state, given.tracking, table.texts))
-    return finding[
-      "parcel-conflict"
-    ]`The parcel with this tracking text was undone, and another was recorded since. If this one has left too, record it on the order's page.`;
+    return finding.parcelConflict`The parcel with this tracking text was undone, and another was recorded since. If this one has left too, record it on the order's page.`;
   const { booked } = table;
   const unitsPerLine = (parts: ListedParts): string => {
     const units = booked.lines.map(() => 0);
@@ -116,9 +106,7 @@ export function followPickList(
   const at = listed.find((part) => foldName(part.location) === foldName(location ?? ""))?.location;
   const share = at === undefined || given.lines ? [] : parcelAtLocation({ ...booked, parts: listed }, at);
   if (at !== undefined && !given.lines && share.length === 0)
-    return finding[
-      "parcel-conflict"
-    ]`On the pick list, ${{ at }} only supplies parts for another location's parcel. Write the location that packs it, or none. If all units did leave this location, give "line" and "quantity".`;
+    return finding.parcelConflict`On the pick list, ${{ at }} only supplies parts for another location's parcel. Write the location that packs it, or none. If all units did leave this location, give "line" and "quantity".`;
   const isShare = share.length > 0 && matchesTotal(state, rows, share);
   const shipment = {
     ...(isShare ? { ...unplaced, lines: share.map(({ line, quantity }) => ({ line, quantity })) } : given),
@@ -139,13 +127,9 @@ export function followPickList(
     (each) => onceAfter !== undefined || hasOtherParcel(state, table.texts, [], each),
   );
   if (doubtful !== undefined)
-    return finding[
-      "parcel-conflict"
-    ]`The pick list does not have these units at ${{ doubtful }}, and the order has a parcel that may be this one. Correct that parcel on the order's page, or record this one there.`;
+    return finding.parcelConflict`The pick list does not have these units at ${{ doubtful }}, and the order has a parcel that may be this one. Correct that parcel on the order's page, or record this one there.`;
   if (mayBeReprint(state, rows, table.allTexts, parts, exceeded.length > 0))
-    return finding[
-      "parcel-conflict"
-    ]`This may be a reprinted label of a parcel that has left, and would ship another location's units. If so, choose “Edit tracking” on the order's page. If it is a further parcel, write the location that the pick list has for it in the column "location", or choose “Mark as fulfilled” on the order's page.`;
+    return finding.parcelConflict`This may be a reprinted label of a parcel that has left, and would ship another location's units. If so, choose “Edit tracking” on the order's page. If it is a further parcel, write the location that the pick list has for it in the column "location", or choose “Mark as fulfilled” on the order's page.`;
   table.listed = rest;
   return parts.length === 0 || (location !== undefined && !isShare) ? shipment : { ...shipment, parts };
 }

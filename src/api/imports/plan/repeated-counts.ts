@@ -130,11 +130,10 @@ function groupQuestion(group: CountedGroup): Finding {
     const label = `Only ${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
     choices.set(label, { answer: `${id}=${lines.join("+")}`, label, units: sumOf(some) });
   }
-  const question = finding[
-    "repeated-count"
-  ]`${describeGroup(group)}. Which rows add up to its stock? If no choice fits, empty the quantities of the subtotals and of the outdated counts.`.at(
-    rows[0]?.line,
-  );
+  const question =
+    finding.repeatedCount`${describeGroup(group)}. Which rows add up to its stock? If no choice fits, empty the quantities of the subtotals and of the outdated counts.`.at(
+      rows[0]?.line,
+    );
   return question.with({ choices: [...ruleChoices(id, [group]), ...choices.values()] });
 }
 
@@ -148,9 +147,7 @@ export function* repeatedCountQuestions(
     for (const group of new Map(groups.map((one) => [questionId(one.rows), one])).values())
       yield groupQuestion(group);
   else if (groups.length > 0)
-    yield finding[
-      "repeated-count"
-    ]`Several rows count the same item, and may be bins, recounts or subtotals: ${listSome(groups, "; ", describeGroup)}. How do they add up?`.with(
+    yield finding.repeatedCount`Several rows count the same item, and may be bins, recounts or subtotals: ${listSome(groups, "; ", describeGroup)}. How do they add up?`.with(
       {
         choices: [
           ...ruleChoices("rows", groups),

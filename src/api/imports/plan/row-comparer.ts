@@ -62,9 +62,7 @@ export class RowComparer {
     const conflict = !job.isNamed && findItemConflict(row, found.items);
     if (conflict)
       this.#findings.add(
-        finding[
-          "item-conflict"
-        ]`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`.at(
+        finding.itemConflict`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`.at(
           line,
         ),
       );
@@ -103,11 +101,10 @@ export class RowComparer {
 
   #notePossibleDuplicate(line: number, item: ItemRow): void {
     if (isRetired(item)) return;
-    const problem = finding[
-      "ambiguous-item"
-    ]`This row may duplicate the existing item ${{ item: item.name }}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`.at(
-      line,
-    );
+    const problem =
+      finding.ambiguousItem`This row may duplicate the existing item ${{ item: item.name }}, so its units may count twice: the file lists that name with several skus or options, or with other options than before. If a row is about that item, give the row and the item the same sku. Otherwise add that item's row to the file, or retire it.`.at(
+        line,
+      );
     this.possibleDuplicates.set(item.id, problem);
   }
 }

@@ -14,20 +14,18 @@ export function rowSaleWarnings(change: ItemDifference): readonly Finding[] {
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;
     return priceMinor === 0 && !terms?.retired
-      ? [finding["sale-change"]`The new item has the price 0, so it is given away.`]
+      ? [finding.saleChange`The new item has the price 0, so it is given away.`]
       : [];
   }
   const { priceMinor, terms = {} } = change.edit;
   return [
-    priceMinor === 0 && finding["sale-change"]`The price falls to 0, so the item is given away.`,
-    terms.retired === null && finding["sale-change"]`The item was retired, and goes on sale again.`,
-    terms.hidden === null && finding["sale-change"]`The item was hidden, and becomes visible to buyers.`,
+    priceMinor === 0 && finding.saleChange`The price falls to 0, so the item is given away.`,
+    terms.retired === null && finding.saleChange`The item was retired, and goes on sale again.`,
+    terms.hidden === null && finding.saleChange`The item was hidden, and becomes visible to buyers.`,
     terms.coversBundles === null &&
-      finding["sale-change"]`The item's dates and limits no longer apply to the bundles that use it.`,
+      finding.saleChange`The item's dates and limits no longer apply to the bundles that use it.`,
     terms.requiresShipping === null &&
-      finding[
-        "sale-change"
-      ]`The item no longer requires shipping, so its later orders are not listed as orders to ship.`,
+      finding.saleChange`The item no longer requires shipping, so its later orders are not listed as orders to ship.`,
   ].filter((note) => note !== false);
 }
 
@@ -42,7 +40,5 @@ export function unshippedOrdersWarning(change: ItemDifference): Finding | undefi
   // than were supplied.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
   if (!wasSold || requiresShipping(item)) return undefined;
-  return finding[
-    "sale-change"
-  ]`${{ item: item.name }} now requires shipping, but its earlier orders are not listed as orders to ship. Find them ${byInterface(`with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true`, "among the orders of this item")}.`;
+  return finding.saleChange`${{ item: item.name }} now requires shipping, but its earlier orders are not listed as orders to ship. Find them ${byInterface(`with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true`, "among the orders of this item")}.`;
 }

@@ -36,6 +36,8 @@ export interface StockOptions {
    * earlier import put at the location `default`.
    */
   readonly listsAllStores?: boolean;
+  /** Whether the file is Bazaar's own count sheet, whose column of counts needs no explanation. */
+  readonly isCountSheet?: boolean;
   /** The file's quantities may be sums over all locations. */
   readonly mayHaveTotals?: boolean;
   /** Whether to refuse a count that would put the first units at `default` of an item that has other locations. */
@@ -66,21 +68,15 @@ export interface StockComparison {
 }
 
 const stockLimitProblem = (quantity: number, maxStock: number): Finding =>
-  finding[
-    "stock-limit"
-  ]`A stock of ${{ quantity }} is more than this market allows: ${{ maxStock }} at most.`;
+  finding.stockLimit`A stock of ${{ quantity }} is more than this market allows: ${{ maxStock }} at most.`;
 
-const readAsOnHandNote = finding[
-  "stock-meaning"
-]`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
-const readAsAvailableNote = finding[
-  "stock-meaning"
-]`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
+const readAsOnHandNote = finding.stockMeaning`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
+const readAsAvailableNote = finding.stockMeaning`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
 
 /** An export's unedited quantities leave out the reserved units, which a count would deduct again. */
 export const countedExportAdvice = phrase`If you counted the shelf, empty the quantities that you did not count, and use ${useJob("count")}.`;
 
-const quantityTooLarge = finding["stock-limit"]`The quantity is too large.`;
+const quantityTooLarge = finding.stockLimit`The quantity is too large.`;
 const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
 
 /** Returns a finding if a new item's quantities are invalid. */
@@ -129,20 +125,19 @@ export function compareStocks(
     if (delta instanceof Finding) return delta;
     keptStock ||= delta === undefined;
     if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
-      note = finding[
-        "stock-meaning"
-      ]`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
+      note = finding.stockMeaning`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
     if (!delta) continue;
-    if (isCount && onHand(place) > place.quantity && (delta < 0 || meaning !== "onHand"))
+    if (
+      isCount &&
+      !options.isCountSheet &&
+      onHand(place) > place.quantity &&
+      (delta < 0 || meaning !== "onHand")
+    )
       note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
     if (item.links?.hasNoStock)
-      return finding[
-        "no-own-stock"
-      ]`${{ item: item.name }} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
+      return finding.noOwnStock`${{ item: item.name }} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
     if (place.quantity + delta < 0)
-      return finding[
-        "stock-limit"
-      ]`The free stock of ${about} is ${place.quantity}, so ${-delta} cannot be removed.`;
+      return finding.stockLimit`The free stock of ${about} is ${place.quantity}, so ${-delta} cannot be removed.`;
     changes.push({ location, delta, supplied: place.supplied });
     if (!aside?.has(location)) added += delta;
   }
@@ -151,24 +146,16 @@ export function compareStocks(
     if (quantity <= 0 || stocks.some((at) => at.location === location)) continue;
     keptStock ||= !setStock;
     if (!setStock) continue;
-    note ??= finding[
-      "stock-meaning"
-    ]`The item's free units are removed from the locations that no longer stock it.`;
+    note ??= finding.stockMeaning`The item's free units are removed from the locations that no longer stock it.`;
     changes.push({ location, delta: -quantity, supplied });
     if (!aside?.has(location)) added -= quantity;
   }
   if (added > 0 && isCount && requiresShipping(item))
-    note ??= finding[
-      "stock-meaning"
-    ]`The count raises the stock. If parcels have left since the count, their units would be sold again.`;
+    note ??= finding.stockMeaning`The count raises the stock. If parcels have left since the count, their units would be sold again.`;
   if (added > 0 && !isCount && setStock && item.committed)
-    return finding[
-      "reserved-units"
-    ]`For ${{ item: item.name }}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without ${without("setStock")}.`;
+    return finding.reservedUnits`For ${{ item: item.name }}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without ${without("setStock")}.`;
   if (added > 0 && !isCount && item.committed !== undefined)
-    note ??= finding[
-      "stock-meaning"
-    ]`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
+    note ??= finding.stockMeaning`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
   const stock = ownQuantity(item) + added;
   if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitProblem(stock, maxStock);
   return { change: toStockChange(changes), keptStock, ...(note && { note }) };
@@ -199,38 +186,26 @@ function replacementQuantities(
   const elsewhere = onHand(item) - atDefault;
   const isOnlyElsewhere = atDefault === 0 && item.places !== undefined;
   if (requiresLocation && !row.namesDefault && isOnlyElsewhere && (row.quantity ?? 0) > 0)
-    return finding[
-      "missing-location"
-    ]`${{ item: item.name }} is stocked only at other locations than "default", and has a total of ${{ elsewhere }}, to which the file would add ${row.quantity}. Say where its units are, ${nameLocation("default")}.`;
+    return finding.missingLocation`${{ item: item.name }} is stocked only at other locations than "default", and has a total of ${{ elsewhere }}, to which the file would add ${row.quantity}. Say where its units are, ${nameLocation("default")}.`;
   if (row.stocks === undefined && (elsewhere > 0 || isOnlyElsewhere)) {
     if (mayHaveTotals && elsewhere > 0 && row.quantity !== atDefault)
-      return finding[
-        "missing-location"
-      ]`${{ item: item.name }} has ${{ elsewhere }} units at other locations than "default", and the file's quantity may include them. Say where its units are, ${nameLocation("default")}, or leave them out with ${useColumn("quantity", "")}.`;
-    const note = finding[
-      "stock-meaning"
-    ]`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
+      return finding.missingLocation`${{ item: item.name }} has ${{ elsewhere }} units at other locations than "default", and the file's quantity may include them. Say where its units are, ${nameLocation("default")}, or leave them out with ${useColumn("quantity", "")}.`;
+    const note = finding.stockMeaning`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
     return { stocks, note };
   }
   if (row.quantity !== undefined || atDefault === 0) return { stocks };
   if (!listsAllStores)
     return {
       stocks,
-      note: finding[
-        "stock-meaning"
-      ]`The item also keeps its units at "default", for which the file has no quantity.`,
+      note: finding.stockMeaning`The item also keeps its units at "default", for which the file has no quantity.`,
     };
   if (committed > 0)
-    return finding[
-      "reserved-units"
-    ]`For ${{ item: item.name }}, ${{ committed }} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
+    return finding.reservedUnits`For ${{ item: item.name }}, ${{ committed }} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
   if (held > 0)
-    return finding[
-      "reserved-units"
-    ]`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+    return finding.reservedUnits`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
     stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
-    note: finding["stock-meaning"]`The stores' quantities replace the units that the item had at "default".`,
+    note: finding.stockMeaning`The stores' quantities replace the units that the item had at "default".`,
   };
 }
 
@@ -245,22 +220,16 @@ function deltaToReachQuantity(
   const { held, committed = 0, location } = place;
   const reserved = onHand(place) - place.quantity;
   if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
-    return finding[
-      "reserved-units"
-    ]`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
   if (meaning !== "onHand") return quantity - place.quantity;
   // The other shop system's quantity may already exclude units that are sold but not yet shipped. Add those back,
   // because the market subtracts them itself.
   const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
   const counted = quantity + Math.min(deducted, committed);
   if (counted < held && held <= reserved)
-    return finding[
-      "reserved-units"
-    ]`For ${about}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
+    return finding.reservedUnits`For ${about}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
   if (counted < reserved)
-    return finding[
-      "reserved-units"
-    ]`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${{ location }}.`;
+    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${{ location }}.`;
   return counted - onHand(place);
 }
 
@@ -282,9 +251,7 @@ function deltaFromEditedExport(
   const since = place.supplied - before.supplied;
   if (difference === 0 || since === difference) return 0;
   if (since === 0) return difference;
-  return finding[
-    "outdated-export"
-  ]`The stock of ${about} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
+  return finding.outdatedExport`The stock of ${about} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Reports an import that would leave the stock unchanged where the user probably expects it to change. */
 
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import type { FindingCode } from "../findings/finding-codes.ts";
 import type { Job } from "../findings/job.ts";
 import { useJob, without } from "../findings/remedies.ts";
 import { isDeliveredHeading } from "../interpret/columns/delivery-columns.ts";
@@ -10,26 +9,20 @@ import type { ItemFile } from "../interpret/item-file.ts";
 
 const deliveryAdvice = phrase`To add a delivery to the stock, use ${useJob("receive")}.`;
 
-function yesNoColumnFinding(code: FindingCode, { columns }: ItemFile): Finding {
+function yesNoColumnFinding(tag: typeof finding.stockMeaning, { columns }: ItemFile): Finding {
   const heading = columns.get("quantity");
-  return finding[
-    code
-  ]`The column ${{ heading }} has only 0 and 1, which may mean no and yes. If it counts units, use ${useColumn("quantity", heading)}; if not, ${useColumn("quantity", "")} leaves it out.`;
+  return tag`The column ${{ heading }} has only 0 and 1, which may mean no and yes. If it counts units, use ${useColumn("quantity", heading)}; if not, ${useColumn("quantity", "")} leaves it out.`;
 }
 
 /** Refuses the parameter `setStock` for a file that has no column that clearly counts units. */
 export function setStockProblem(file: ItemFile): Finding | undefined {
   const ignored = file.ignoredColumns();
-  if (file.mayBeYesNo) return yesNoColumnFinding("unclear-heading", file);
+  if (file.mayBeYesNo) return yesNoColumnFinding(finding.unclearHeading, file);
   if (file.columns.has("quantity") || file.stores.length > 0 || ignored.length === 0) return undefined;
   const delivered = ignored.filter(isDeliveredHeading);
   if (delivered.length > 0)
-    return finding[
-      "unclear-heading"
-    ]`The units under ${{ delivered }} were delivered, so they are not a count of the stock. ${deliveryAdvice}`;
-  return finding[
-    "missing-column"
-  ]`Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${{ ignored }}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${useColumn("quantity")}. Otherwise import without ${without("setStock")}.`;
+    return finding.unclearHeading`The units under ${{ delivered }} were delivered, so they are not a count of the stock. ${deliveryAdvice}`;
+  return finding.missingColumn`Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${{ ignored }}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${useColumn("quantity")}. Otherwise import without ${without("setStock")}.`;
 }
 
 /** What the rows of a file have turned out to contain. */
@@ -48,14 +41,12 @@ export function* fileWarnings(
   { changed, isRefused }: { readonly changed: number; readonly isRefused: boolean },
 ): Iterable<Finding> {
   yield* file.warnings;
-  if (file.mayBeYesNo) yield yesNoColumnFinding("stock-meaning", file);
+  if (file.mayBeYesNo) yield yesNoColumnFinding(finding.stockMeaning, file);
   // A refused row may have a quantity.
   if (job.kind === "count" && !rows.hasQuantities && !isRefused)
-    yield finding["stock-meaning"]`No stock is replaced, because no row has a quantity.`;
+    yield finding.stockMeaning`No stock is replaced, because no row has a quantity.`;
   if (rows.hasForeignRows && changed > 0)
-    yield finding[
-      "foreign-export"
-    ]`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
+    yield finding.foreignExport`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
   const count = rows.addedWithoutQuantity;
   if (count === 0) return;
   const advice =
@@ -64,7 +55,5 @@ export function* fileWarnings(
   const why = hasColumn
     ? "the quantity is empty."
     : phrase`no column of quantities was found in the file.${advice}`;
-  yield finding[
-    "stock-meaning"
-  ]`${{ count }} new ${count === 1 ? "item starts" : "items start"} with a stock of 0, because ${why}`;
+  yield finding.stockMeaning`${{ count }} new ${count === 1 ? "item starts" : "items start"} with a stock of 0, because ${why}`;
 }

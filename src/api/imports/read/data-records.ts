@@ -50,13 +50,9 @@ export function recordProblem(
   { headings, isSheet }: HeadingRow,
 ): Finding | undefined {
   if (isUnclosed)
-    return finding[
-      "malformed-row"
-    ]`A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.`;
+    return finding.malformedRow`A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.`;
   if (isSheet || !cells.some((cell, i) => i >= headings.length && cell !== "")) return undefined;
-  return finding[
-    "malformed-row"
-  ]`The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.`;
+  return finding.malformedRow`The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.`;
 }
 
 /** Calls `visit` for each record, and yields to the event loop at each `yieldPoint` marker. Returns the number of records. */

@@ -44,7 +44,7 @@ export const withoutHiddenRows = <Header extends HeadingRow>(
 
 export function unreadSheetWarnings({ sheet }: FoundTable): Finding[] {
   const sheets = sheet?.others.map(({ name }) => name) ?? [];
-  return sheets.length > 0 ? [finding["unread-sheet"]`These sheets were not read: ${{ sheets }}.`] : [];
+  return sheets.length > 0 ? [finding.unreadSheet`These sheets were not read: ${{ sheets }}.`] : [];
 }
 
 /** Returns the table without the hidden parts that the job's answers leave out. */
@@ -53,12 +53,10 @@ export async function findTable<Header extends HeadingRow>(
   kind: TableKind<Header>,
   options: TableOptions,
 ): Promise<FoundTable<Header> | Finding> {
-  if (bytes.length === 0) return finding["unreadable-file"]`The file is empty.`;
+  if (bytes.length === 0) return finding.unreadableFile`The file is empty.`;
   if (isWorkbook(bytes)) return await findSheet(bytes, kind, options);
   if (options.sheet !== undefined)
-    return finding[
-      "which-sheet"
-    ]`The file is not a workbook, so it has no sheets. Leave out ${without("sheet")}.`;
+    return finding.whichSheet`The file is not a workbook, so it has no sheets. Leave out ${without("sheet")}.`;
   const encoding = await detectEncoding(bytes, options.encoding);
   return encoding instanceof Finding ? encoding : findTableInText(bytes, encoding, kind, false);
 }
@@ -84,12 +82,12 @@ async function findSheet<Header extends HeadingRow>(
   const score = (table: FoundTable<Header> | Finding): number =>
     table instanceof Finding ? (table.details.line === undefined ? 0 : 2) : kind.score(table.header);
   const all = await readWorkbook(workbook);
-  if ("problem" in all) return finding["unreadable-file"]`${all.problem}`;
+  if ("problem" in all) return finding.unreadableFile`${all.problem}`;
   const { answers } = options.job;
   const sheets = all.filter(
     (one) => one.bytes.length > 0 && !(one.isHidden && answers.get("hidden-sheet") === "skip"),
   );
-  if (sheets.length === 0) return finding["unreadable-file"]`The workbook is empty.`;
+  if (sheets.length === 0) return finding.unreadableFile`The workbook is empty.`;
   const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
   for (const sheet of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
@@ -101,16 +99,12 @@ async function findSheet<Header extends HeadingRow>(
   const best = tables.filter(({ table }) => score(table) === most);
   if (best[0] === undefined) {
     const names = sheets.map(({ name }) => name);
-    return finding[
-      "which-sheet"
-    ]`${byInterface("--sheet names", "The chosen name fits")} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
+    return finding.whichSheet`${byInterface("--sheet names", "The chosen name fits")} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
   }
   const { sheet, table } = best[0];
   if (best.length > 1 && most > 0 && kind.needsOneSheet) {
     const names = best.map((one) => one.sheet.name);
-    return finding[
-      "which-sheet"
-    ]`Several sheets may have the items: ${{ sheets: names }}. Choose one${chooseSheet(`, as in --sheet ${JSON.stringify(sheet.name)}`, names)}.`;
+    return finding.whichSheet`Several sheets may have the items: ${{ sheets: names }}. Choose one${chooseSheet(`, as in --sheet ${JSON.stringify(sheet.name)}`, names)}.`;
   }
   if (table instanceof Finding) return table;
   const isChosen = options.sheet !== undefined;

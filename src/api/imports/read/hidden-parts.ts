@@ -25,9 +25,10 @@ export function hiddenRowsQuestion(
   if (line === undefined) return undefined;
   const hidden = total?.hiddenUnits ?? 0;
   const rows = total ? `${formatUnits(hidden)} in hidden rows` : "hidden rows";
-  const question = finding[
-    "hidden-rows"
-  ]`The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`.at(line);
+  const question =
+    finding.hiddenRows`The sheet has ${rows}, perhaps because of a filter. Should those rows be read?`.at(
+      line,
+    );
   return question.with({
     choices: [
       {
@@ -48,7 +49,7 @@ export function hiddenColumnsQuestion(
 ): Finding | undefined {
   const headings = [...places].flatMap((i) => (sheet?.hiddenColumns.has(i) && header.headings[i]) || []);
   if (headings.length === 0) return undefined;
-  return finding["hidden-columns"]`These columns are hidden: ${{ headings }}. Should they be read?`.with({
+  return finding.hiddenColumns`These columns are hidden: ${{ headings }}. Should they be read?`.with({
     line: header.line,
     choices: [
       { answer: "hidden-columns=skip", label: "Only the visible columns" },
@@ -62,10 +63,10 @@ export function hiddenSheetQuestion({ sheet }: FoundTable): Finding | undefined 
   if (!sheet?.isHidden) return undefined;
   const skip = { answer: "hidden-sheet=skip", label: "Only the visible sheets" };
   const read = { answer: "hidden-sheet=read", label: "Yes, read the hidden sheet" };
-  return finding[
-    "hidden-sheet"
-  ]`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with({
-    choices: sheet.others.some(({ isHidden }) => !isHidden) ? [skip, read] : [read],
-    unasked: phrase`This import reads the hidden sheet ${{ sheet: sheet.name }}.`,
-  });
+  return finding.hiddenSheet`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with(
+    {
+      choices: sheet.others.some(({ isHidden }) => !isHidden) ? [skip, read] : [read],
+      unasked: phrase`This import reads the hidden sheet ${{ sheet: sheet.name }}.`,
+    },
+  );
 }

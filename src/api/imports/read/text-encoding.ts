@@ -64,10 +64,10 @@ export async function detectEncoding(
 ): Promise<TextEncoding | Finding> {
   const start = String.fromCharCode(...bytes.subarray(0, 4));
   const format = binaryFileSignatures.find(([prefix]) => start.startsWith(prefix));
-  if (format !== undefined) return finding["unreadable-file"]`The file is ${format[1]}. ${saveAsCsvAdvice}`;
+  if (format !== undefined) return finding.unreadableFile`The file is ${format[1]}. ${saveAsCsvAdvice}`;
   const marked = byteOrderMarks.find(([, mark]) => mark.every((byte, i) => bytes[i] === byte));
   if (marked?.[0] === "utf-32")
-    return finding["unreadable-file"]`The file is in UTF-32, which is not supported. ${saveAsCsvAdvice}`;
+    return finding.unreadableFile`The file is in UTF-32, which is not supported. ${saveAsCsvAdvice}`;
   if (marked !== undefined) return { label: marked[0], skipped: marked[1].length, isAssumed: false };
   if (label !== undefined) return resolveEncodingLabel(label);
   const utf16 = detectUtf16(bytes);
@@ -80,9 +80,7 @@ function resolveEncodingLabel(label: string): TextEncoding | Finding {
   try {
     return { label: new TextDecoder(label).encoding, skipped: 0, isAssumed: false };
   } catch {
-    return finding[
-      "unknown-encoding"
-    ]`There is no encoding ${{ value: label.slice(0, 40) }}. Examples are utf-8, windows-1250, windows-1251, macintosh and shift_jis.${nameEncoding}`;
+    return finding.unknownEncoding`There is no encoding ${{ value: label.slice(0, 40) }}. Examples are utf-8, windows-1250, windows-1251, macintosh and shift_jis.${nameEncoding}`;
   }
 }
 
@@ -138,9 +136,7 @@ async function windows1252Problem(bytes: Uint8Array): Promise<Finding | undefine
     const lines = text.split("\n");
     if (nonAsciiPattern.test(text) && mojibakePatterns.some((pattern) => pattern.test(text))) {
       const wrong = lines.findIndex((one) => mojibakePatterns.some((pattern) => pattern.test(one)));
-      return finding[
-        "unknown-encoding"
-      ]`Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${{ value: excerptAroundNonAscii(lines[wrong] ?? "") }}. Save the file as CSV UTF-8, or name its encoding.${nameEncoding}`;
+      return finding.unknownEncoding`Line ${line + Math.max(0, wrong)} is in an encoding that cannot be recognised: as Windows-1252 it would read ${{ value: excerptAroundNonAscii(lines[wrong] ?? "") }}. Save the file as CSV UTF-8, or name its encoding.${nameEncoding}`;
     }
     line += lines.length - 1;
     start = end;

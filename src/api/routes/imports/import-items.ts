@@ -38,13 +38,9 @@ import { planImport, readDelivery } from "./plan-import.ts";
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 
-const countAndDeliveryProblem = finding[
-  "wrong-option"
-]`A file either adds to the stock or replaces it. For a delivery, leave out ${without("setStock")}.`;
+const countAndDeliveryProblem = finding.wrongOption`A file either adds to the stock or replaces it. For a delivery, leave out ${without("setStock")}.`;
 
-const dryRunInterrupted = finding[
-  "incomplete-check"
-]`Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.`;
+const dryRunInterrupted = finding.incompleteCheck`Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.`;
 
 /** Whether a refusal was caused by the file's contents. Other refusals concern the caller, or are temporary. */
 const isCausedByFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
@@ -112,7 +108,7 @@ export class ItemImporter {
       if (name && result.status < 500 && (await readDelivery(await TableReads.open(context), name)))
         return this.#importFile(http, bytes, options);
       if (dryRun && result.reason.startsWith("import-")) findings.addUrgent([dryRunInterrupted]);
-      else if (dryRun && isCausedByFile(result)) findings.add(finding["market-refusal"]`${result.message}`);
+      else if (dryRun && isCausedByFile(result)) findings.add(finding.marketRefusal`${result.message}`);
       else return respondProblem(http, result);
     }
     const headers = result === undefined || typeof result === "object" ? [] : addPositionHeader([], result);

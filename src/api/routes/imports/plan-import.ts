@@ -61,9 +61,7 @@ async function openFile(
     const file = await read();
     if (file instanceof Finding) return file;
     const heading = file.columns.get("quantity") ?? file.stores[0]?.heading;
-    const warning = finding[
-      "stock-meaning"
-    ]`The file can be read in several ways, and repeats the delivery with the units under ${{ heading }}. If it corrects that delivery instead, change the stock by the difference.`;
+    const warning = finding.stockMeaning`The file can be read in several ways, and repeats the delivery with the units under ${{ heading }}. If it corrects that delivery instead, change the stock by the difference.`;
     return { ...file, warnings: [warning, ...file.warnings] };
   }
   const file = await readings[0]();
@@ -105,7 +103,7 @@ export async function planImport(
   if (file instanceof Finding) {
     const table = file.code === "no-item-column" && (await findItemTable(bytes, reading));
     const offer = table && !(table instanceof Finding) && (await skuColumnQuestion(table, undefined, market));
-    return [offer ? finding[file.code]`${file.words} ${offer.words}`.with(file.details) : file];
+    return [offer ? finding.noItemColumn`${file.words} ${offer.words}`.with(file.details) : file];
   }
   const wrong = isEditWithCount(job) && setStockProblem(file);
   if (wrong) return [wrong];

@@ -5,6 +5,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
+import { countSheetHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
 
 export const countSheetParameter = parameter(
   "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location` and an empty `counted`. Fill it in, and import it with `job=count`.",
@@ -22,6 +23,6 @@ export async function* countSheet(reads: TableReads, style: CsvStyle): AsyncGene
   const formatLine = csvLineFormatter(0, style);
   const linesOf = (item: ItemRow): readonly string[] =>
     countedLocations(item).map((location) => formatLine([item.sku, item.name, location, undefined]));
-  yield byteOrderMark + formatLine(["sku", "name", "location", "counted"]);
+  yield byteOrderMark + formatLine(countSheetHeadings);
   for await (const items of reads.items()) yield items.flatMap(linesOf).join("");
 }

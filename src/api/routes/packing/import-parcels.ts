@@ -89,9 +89,7 @@ async function shipParcel(
   table: OrderInTable,
 ): Promise<OrderEvent | Refusal | Finding> {
   if (state.cancellation)
-    return finding[
-      "order-closed"
-    ]`The order is cancelled. Do not send its parcel, or get it back if it has left.`;
+    return finding.orderClosed`The order is cancelled. Do not send its parcel, or get it back if it has left.`;
   const given = buildFulfillCommand(state, rows, table);
   const shipment = given instanceof Finding ? given : followPickList(state, rows, given, table);
   if (shipment instanceof Finding) return shipment;
@@ -109,9 +107,7 @@ async function shipParcel(
   if ("reason" in lines) {
     if (!hasLeft(lines) || untracked === undefined) return lines;
     if (other !== undefined)
-      return finding[
-        "parcel-conflict"
-      ]`The order has several parcels without a tracking text. Enter the text on the order's page.`;
+      return finding.parcelConflict`The order has several parcels without a tracking text. Enter the text on the order's page.`;
     const { id } = untracked;
     return await submit(
       { kind: "change-tracking", order, fulfillment: id, tracking },
@@ -119,19 +115,13 @@ async function shipParcel(
     );
   }
   if (!matchesTotal(state, rows, lines))
-    return finding[
-      "parcel-conflict"
-    ]`The quantity is not what the order has left to ship. To ship a part of it, give both line and quantity. To ship all of it, leave both out.`;
+    return finding.parcelConflict`The quantity is not what the order has left to ship. To ship a part of it, give both line and quantity. To ship all of it, leave both out.`;
   if (table.booked.fullyRefunded)
-    return finding[
-      "order-closed"
-    ]`The order is fully refunded. If you still ship its parcel, choose “Mark as fulfilled” on the order's page.`;
+    return finding.orderClosed`The order is fully refunded. If you still ship its parcel, choose “Mark as fulfilled” on the order's page.`;
   if (untracked !== undefined || hasOtherParcel(state, table.texts, rows))
     rowWarnings.add(
       (rows[0] as ParcelRow).fileLine,
-      finding[
-        "further-parcel"
-      ]`The row ships further units of an order that has ${untracked ? "a parcel without a" : "a parcel with these units and another"} tracking text. If it means that parcel, enter the text on the order's page instead.`,
+      finding.furtherParcel`The row ships further units of an order that has ${untracked ? "a parcel without a" : "a parcel with these units and another"} tracking text. If it means that parcel, enter the text on the order's page instead.`,
     );
   const id = eventsOfKind(state, "order-fulfilled").length + 1;
   const event = { ...shipment, id, lines, moved: [], texts, ...afterAllEvents };
@@ -142,18 +132,12 @@ async function shipParcel(
 function adviseOn(refusal: Refusal, { context }: ImportCall): Finding {
   const { reason } = refusal;
   if (reason === "not-at-location")
-    return finding[
-      "market-refusal"
-    ]`The parcel takes ${refusal.requested} of ${{ item: refusal.name }} from ${{ location: refusal.location }}, which has only ${refusal.available} on hand. Write the location that it left in the column "location". If the units did lie there, first choose “Count” on the item's page.`;
+    return finding.marketRefusal`The parcel takes ${refusal.requested} of ${{ item: refusal.name }} from ${{ location: refusal.location }}, which has only ${refusal.available} on hand. Write the location that it left in the column "location". If the units did lie there, first choose “Count” on the item's page.`;
   if (reason === "location-not-found" || reason === "parts-mismatch")
-    return finding[
-      "parcel-conflict"
-    ]`The column "parts" does not fit the order or its locations. Empty that cell, or fill in a new “Export for labels”.`;
+    return finding.parcelConflict`The column "parts" does not fit the order or its locations. Empty that cell, or fill in a new “Export for labels”.`;
   const { message } = refusalToProblem(context, refusal);
-  if (!hasLeft(refusal)) return finding["market-refusal"]`${message}`;
-  return finding[
-    "parcel-conflict"
-  ]`${message} Check the columns "order", "line" and "quantity". For a reprinted label, choose “Edit tracking” on the order's page.`;
+  if (!hasLeft(refusal)) return finding.marketRefusal`${message}`;
+  return finding.parcelConflict`${message} Check the columns "order", "line" and "quantity". For a reprinted label, choose “Edit tracking” on the order's page.`;
 }
 
 /** An order of the table. It has no `state` if the market lacks it. */

@@ -95,9 +95,7 @@ export function chooseColumns(
     if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
       const heading = headings[chosen] ?? "";
       warnings.push(
-        finding[
-          "unread-column"
-        ]`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
+        finding.unreadColumn`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
       );
       continue;
     }
@@ -109,18 +107,14 @@ export function chooseColumns(
       });
     if (rivals.length > 1 && filled.length < 2)
       warnings.push(
-        finding[
-          "unread-column"
-        ]`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
+        finding.unreadColumn`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
       );
     const rival = places.find(
       (i) => !rivals.includes(i) && !salePricePattern.test(normalizeHeading(headings[i] ?? "")),
     );
     if (rival !== undefined && (column === "price" || column === "quantity"))
       warnings.push(
-        finding[
-          "unread-column"
-        ]`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
+        finding.unreadColumn`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
       );
     if (rival !== undefined && column === "quantity") quantityWarning = warnings.at(-1);
   }
@@ -128,9 +122,7 @@ export function chooseColumns(
   const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
   if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
     warnings.push(
-      finding[
-        "unread-column"
-      ]`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
+      finding.unreadColumn`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
     );
   return {
     columns,
@@ -203,9 +195,7 @@ function namedColumnIndex(
   if (place !== undefined)
     return other === undefined ? place : rivalColumnsProblem(column, [place, other], headings);
   if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
-  return finding[
-    "missing-column"
-  ]`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
+  return finding.missingColumn`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
 }
 
 function rivalColumnsProblem(
@@ -214,9 +204,7 @@ function rivalColumnsProblem(
   headings: readonly string[],
 ): Finding {
   const [first, second] = places.map((place) => useColumnAt(column, place, headings));
-  return finding[
-    "rival-columns"
-  ]`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
+  return finding.rivalColumns`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
 }
 
 export const isStocktakeHeading = (heading = ""): boolean =>

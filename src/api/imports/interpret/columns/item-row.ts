@@ -195,19 +195,13 @@ function readTexts(cells: ColumnCells, note: AddRowWarning): RowTexts | Finding 
     if (wrong !== undefined) return wrong;
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
     if (cell.length > most)
-      return finding[
-        "invalid-value"
-      ]`${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
+      return finding.invalidValue`${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
     if (toSingleLine(cell) !== cell)
-      note(
-        finding["adjusted-value"]`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`,
-      );
+      note(finding.adjustedValue`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
     const text = cellText(cell).normalize("NFC");
     const kept = isDescriptive ? shortenWithWarning(text, column, note) : text;
     if (corruptedTextPattern.test(kept))
-      return finding[
-        "damaged-value"
-      ]`${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
+      return finding.damagedValue`${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
     texts[column] = kept;
   }
   return texts;
@@ -218,7 +212,7 @@ export function shortenWithWarning(text: string, what: string, note: AddRowWarni
   const clean = cleanName(text);
   const short = shortenText(clean);
   if (short === clean) return text;
-  note(finding["adjusted-value"]`The ${what} is too long, and is shortened.`);
+  note(finding.adjustedValue`The ${what} is too long, and is shortened.`);
   return short;
 }
 
@@ -254,9 +248,7 @@ export function readItemRow(
   if (texts.name === undefined && texts.sku === undefined) return undefined;
   let problem: Finding | undefined;
   if (cells.currency && cells.currency.toUpperCase() !== format.currency)
-    problem = finding[
-      "invalid-value"
-    ]`The currency ${{ value: cells.currency.slice(0, 20) }} is not ${format.currency}, the market's currency.`;
+    problem = finding.invalidValue`The currency ${{ value: cells.currency.slice(0, 20) }} is not ${format.currency}, the market's currency.`;
   const numbers: Partial<Record<ItemColumn, number>> = {};
   for (const column of numberColumns) {
     const cell = cells[column];
@@ -270,9 +262,7 @@ export function readItemRow(
   const stocks = counted instanceof Finding ? {} : counted;
   const { price, priceMinor = price } = numbers;
   if (price !== undefined && price !== priceMinor)
-    problem ??= finding[
-      "rival-columns"
-    ]`The row has two different prices. Leave one column out with ${useColumn("price", "")} or ${useColumn("priceMinor", "")}, or delete it.`;
+    problem ??= finding.rivalColumns`The row has two different prices. Leave one column out with ${useColumn("price", "")} or ${useColumn("priceMinor", "")}, or delete it.`;
   const terms: Partial<Record<TermName, string>> = {};
   for (const column of termNames) {
     const cell = column in numbers ? String(numbers[column]) : cells[column];
@@ -280,9 +270,7 @@ export function readItemRow(
   }
   const exported = parseExportedCell(cells.exported ?? "");
   if (cells.exported && exported === undefined)
-    return finding[
-      "damaged-value"
-    ]`This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
+    return finding.damagedValue`This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
   return {
     line,
     ...texts,
@@ -305,9 +293,7 @@ function readSaleTermCell(column: TermName, cell: string, note: AddRowWarning): 
   const text = cellText(cell);
   if (displayFormatOf(cell) !== "date" || termKindOf(column) !== "time") return text;
   note(
-    finding[
-      "adjusted-value"
-    ]`A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.`,
+    finding.adjustedValue`A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.`,
   );
   if (text.includes(" ")) return `${text}Z`;
   // For a date without a time, `availableUntil` includes the whole of that day.
@@ -315,7 +301,7 @@ function readSaleTermCell(column: TermName, cell: string, note: AddRowWarning): 
 }
 
 const invalidNumberProblem = (what: string, cell: string, why: string): Finding =>
-  finding["invalid-value"]`The ${what} ${{ value: withoutNumberMarker(cell) }} ${why}.`;
+  finding.invalidValue`The ${what} ${{ value: withoutNumberMarker(cell) }} ${why}.`;
 
 function readNumberCell(
   cell: string,
@@ -338,13 +324,11 @@ function readPrice(cell: string, format: RowFormat, note: AddRowWarning): number
   if (typeof price === "number" || !format.roundsPrices) return price;
   const exact = readNumberCell(cell, format, shopPriceDecimalsMax, format.currency);
   if (typeof exact === "string") return price;
-  note(finding["adjusted-value"]`The price is rounded to ${format.decimals} decimals.`);
+  note(finding.adjustedValue`The price is rounded to ${format.decimals} decimals.`);
   return Math.round(exact / 10 ** (shopPriceDecimalsMax - format.decimals));
 }
 
-export const untrackedStockWarning = finding[
-  "adjusted-value"
-]`The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.`;
+export const untrackedStockWarning = finding.adjustedValue`The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.`;
 
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
 export const notStockedPattern = /^not stocked$/i;
@@ -367,7 +351,7 @@ function readStocks(
       ? 0
       : readNumberCell(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
     if (quantity === "is negative" && format.hasNegativeStocks) {
-      note(finding["adjusted-value"]`A negative quantity is read as 0.`);
+      note(finding.adjustedValue`A negative quantity is read as 0.`);
       quantity = 0;
     }
     if (typeof quantity === "string")
@@ -378,7 +362,7 @@ function readStocks(
       );
     const key = foldName(cleanName(location));
     if (stocks.has(key))
-      return finding["invalid-value"]`The row has two quantities for ${{ location }}. Delete one.`;
+      return finding.invalidValue`The row has two quantities for ${{ location }}. Delete one.`;
     stocks.set(key, { location: cleanName(location), quantity });
   }
   const quantity = stocks.get(defaultLocation)?.quantity;

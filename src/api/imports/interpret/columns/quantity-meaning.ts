@@ -18,6 +18,9 @@ export type QuantityMeaning = "onHand" | "available" | "exported";
  */
 export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"] as const;
 
+/** The headings of the count sheet that Bazaar exports. */
+export const countSheetHeadings = ["sku", "name", "location", "counted"] as const;
+
 const onHandHeadingPattern = /[oi]n ?hand|physical|counted|gezählt/;
 const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
 

@@ -57,9 +57,7 @@ export async function chooseParcelColumns(
     const { chosen, rival } = settleRivalColumns(places, rows, read);
     if (chosen === undefined) continue;
     if (rival !== undefined)
-      return finding[
-        "rival-columns"
-      ]`${rivalColumnsSentence(column, [chosen, rival], headings)} Their cells differ, so rename or delete one.`;
+      return finding.rivalColumns`${rivalColumnsSentence(column, [chosen, rival], headings)} Their cells differ, so rename or delete one.`;
     columns.set(column, chosen);
   }
   return columns;

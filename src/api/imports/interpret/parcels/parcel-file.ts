@@ -77,9 +77,7 @@ const parcelTables: TableKind<HeadingRow> = {
     findHeadingRow(start, isSheet, (headings) =>
       Math.sign(candidateColumns("order", headings).length * candidateColumns("tracking", headings).length),
     ) ??
-    finding[
-      "missing-column"
-    ]`No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.`,
+    finding.missingColumn`No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.`,
   // No sheet with both columns is a better match than another.
   score: () => 2,
   needsOneSheet: false,
@@ -109,44 +107,34 @@ function readRow(record: TableRecord, table: ParcelTable): ParcelRow | Finding |
   if (noLabelPattern.test(tracking))
     return void rowWarnings.add(
       fileLine,
-      finding[
-        "skipped-row"
-      ]`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`,
+      finding.skippedRow`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`,
     );
   const [wrong] = [...columns.values(), ...statuses.map(({ place }) => place)].flatMap(
     (place) => formulaProblem(header.headings[place] ?? "", cells[place] ?? "") ?? [],
   );
   if (wrong !== undefined) return wrong;
   if (errorInTrackingPattern.test(tracking))
-    return finding[
-      "damaged-value"
-    ]`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
+    return finding.damagedValue`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
   const order = readOrderNumber(stored("order"));
   if (order === undefined)
-    return finding[
-      "invalid-value"
-    ]`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
+    return finding.invalidValue`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
   if (isCorruptedCode(tracking) || displayFormatOf(stored("tracking")) === "date")
-    return finding[
-      "damaged-value"
-    ]`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
+    return finding.damagedValue`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
   const texts = readValue(rowTextsSchema, {
     tracking,
     ...(cell("location") && { location: cell("location") }),
   });
-  if ("status" in texts) return finding["invalid-value"]`${texts.message}`;
+  if ("status" in texts) return finding.invalidValue`${texts.message}`;
   const row = { fileLine, order: orderNumber(order), ...texts.value, isVoid: checkStatus(record, table) };
   if (row.isVoid || cell("line") + cell("quantity") === "") return row;
   const [line, quantity] = [readInteger(cell("line")), readInteger(cell("quantity"))];
   if (cell("line") === "" && quantity !== undefined) return { ...row, total: quantity };
   if (line === undefined || quantity === undefined)
-    return finding[
-      "invalid-value"
-    ]`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;
+    return finding.invalidValue`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;
   const units = readValue(rowUnitsSchema, { line, quantity });
   const items = table.itemPlaces.flatMap((place) => cellText(cells[place] ?? "").trim() || []);
   return "status" in units
-    ? finding["invalid-value"]`${units.message}`
+    ? finding.invalidValue`${units.message}`
     : { ...row, units: units.value, parts: cell("parts"), items };
 }
 
@@ -160,10 +148,8 @@ function checkStatus({ line, cells }: TableRecord, { header, statuses, rowWarnin
   rowWarnings.add(
     line,
     stop
-      ? finding[
-          "skipped-row"
-        ]`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
-      : finding["unknown-status"]`${cause}, which is not understood. Check that the parcel really leaves.`,
+      ? finding.skippedRow`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
+      : finding.unknownStatus`${cause}, which is not understood. Check that the parcel really leaves.`,
   );
   return stop !== undefined;
 }
@@ -185,9 +171,7 @@ export async function readParcelFile(
     if (record === yieldPoint) await setImmediate();
     else if (records.push(record) <= parcelRowsMax) yesNoColumns.survey(record.cells);
     else
-      return finding[
-        "too-large"
-      ]`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
+      return finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
   const columns = await chooseParcelColumns(
     headings,
     records.map(({ cells }) => cells),
@@ -224,16 +208,12 @@ export async function readParcelFile(
   const fileWarnings = unreadSheetWarnings(found);
   if (unread.length > 0)
     fileWarnings.push(
-      finding[
-        "unread-column"
-      ]`These yes/no columns were not read: ${{ unread }}. If one says which parcels leave, name it "shipped".`,
+      finding.unreadColumn`These yes/no columns were not read: ${{ unread }}. If one says which parcels leave, name it "shipped".`,
     );
   const item = headings[itemPlaces[0] ?? -1];
   if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
     fileWarnings.push(
-      finding[
-        "unread-column"
-      ]`${{ item }} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
+      finding.unreadColumn`${{ item }} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
     );
   return {
     ...{ rows, problems, rowWarnings, skipped: records.length - rows.length },

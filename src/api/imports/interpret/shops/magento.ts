@@ -57,9 +57,7 @@ const zeroIfOutOfStock =
   (cell: string, row: CellByHeading, note: AddRowWarning): string => {
     if (row(status) === "" || parseIntegerCell(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
     note(
-      finding[
-        "adjusted-value"
-      ]`The quantity is read as 0, because ${{ status }} says that it is out of stock.`,
+      finding.adjustedValue`The quantity is read as 0, because ${{ status }} says that it is out of stock.`,
     );
     return "0";
   };

@@ -199,9 +199,7 @@ export class LayoutReader implements ShopReader {
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined && isVariant)
       note(
-        finding[
-          "adjusted-value"
-        ]`The variant's product is not in the file, so it is read as an item by itself.`,
+        finding.adjustedValue`The variant's product is not in the file, so it is read as an item by itself.`,
       );
     const options = readRowOptions(row, layout);
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells, options };
@@ -228,9 +226,7 @@ export class LayoutReader implements ShopReader {
     if (beside !== undefined) return { id: `${key}\n\n${own.sku}`, hint: "", cells, beside };
     if (counts.length === 0) {
       if (matchesCondition(row, layout.hasChoices))
-        note(
-          finding["adjusted-value"]`The file has no rows for the product's variants, so it becomes one item.`,
-        );
+        note(finding.adjustedValue`The file has no rows for the product's variants, so it becomes one item.`);
       // Use the product's handle (the shop platform's identifier) as the id. Without a handle, combine name and sku,
       // because neither need be unique by itself.
       return row(...(layout.handle ?? []))
@@ -239,9 +235,7 @@ export class LayoutReader implements ShopReader {
     }
     if (!isPooled) return "it is a product, whose variants are the items";
     note(
-      finding[
-        "adjusted-value"
-      ]`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
+      finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
     );
     return { id: product.id, cells: { price: "0", retired: "yes" }, isPool: true };
   }
@@ -311,7 +305,7 @@ export class LayoutReader implements ShopReader {
       cells[column] ||= shared[column] ?? "";
     if (surcharge !== undefined && !own.price) cells.price = addSurcharge(cells.price ?? "", row(surcharge));
     if (isPooled) cells.quantity = "";
-    if (parent !== undefined) note(finding["adjusted-value"]`The row is read as a variant of its product.`);
+    if (parent !== undefined) note(finding.adjustedValue`The row is read as a variant of its product.`);
     return {
       id: [id, ...options.map(({ value }) => value)].join("\n"),
       hint: id,

@@ -173,13 +173,11 @@ export function warnAboutIgnoredPrice(
 ): void {
   for (const heading of headings)
     if (/[1-9]/.test(row(heading)))
-      note(finding["unread-column"]`${{ heading }} is not applied: the item gets its regular price.`);
+      note(finding.unreadColumn`${{ heading }} is not applied: the item gets its regular price.`);
 }
 
 /** The result for a variant whose `Parent` cell fits several products. `example` shows how to write an id there. */
 export const ambiguousParent = (parent: string, example: string): ShopItem => ({
   id: "",
-  problem: finding[
-    "ambiguous-item"
-  ]`The parent ${{ parent }} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${example}.`,
+  problem: finding.ambiguousItem`The parent ${{ parent }} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${example}.`,
 });

@@ -69,7 +69,7 @@ export const square: ShopFormat = {
     if (row(`Price ${store}`) !== row("Price")) warnAboutIgnoredPrice(row, note, `Price ${store}`);
     if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
     if (/[1-9]/.test(quantity))
-      note(finding["adjusted-value"]`A quantity is left out, because the item is not enabled at its store.`);
+      note(finding.adjustedValue`A quantity is left out, because the item is not enabled at its store.`);
     return "";
   },
   open: createReader,

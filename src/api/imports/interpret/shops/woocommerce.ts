@@ -69,9 +69,7 @@ function createReader(): ShopReader {
         if (!cells.quantity || !productKeys(row).some((key) => shared.has(key)))
           return "it is a product, whose variants are the items";
         note(
-          finding[
-            "adjusted-value"
-          ]`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
+          finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
         );
         const shipping = productKeys(row).some((key) => virtual.has(key)) && { requiresShipping: "no" };
         return { id, hint: row("ID"), cells: { price: "0", retired: "yes", ...shipping }, isPool: true };
@@ -83,9 +81,7 @@ function createReader(): ShopReader {
       const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
       if (parent === undefined) {
         note(
-          finding[
-            "adjusted-value"
-          ]`The variant's product is not in the file, so it is read as an item by itself.`,
+          finding.adjustedValue`The variant's product is not in the file, so it is read as an item by itself.`,
         );
         return { id, hint: row("ID"), cells: { quantity } };
       }

@@ -24,9 +24,7 @@ export async function findMisnumberedRow(
     const folded = foldName(text);
     const named = texts.findIndex((ofLine) => ofLine.includes(folded));
     if (named >= 0 && !texts[line]?.includes(folded))
-      return finding[
-        "parcel-conflict"
-      ]`${{ text }} is the order's line ${named}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
+      return finding.parcelConflict`${{ text }} is the order's line ${named}, not ${line}. Lines count from 0 here, as in “Export for labels”. Correct the column "line".`;
   }
   return undefined;
 }
