@@ -389,13 +389,11 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
         .setInputFiles({ name: "a.xlsx", mimeType: "application/zip", buffer });
       await main.getByText("Answer each question above").waitFor();
       await assertAccessible(page, "the question about a tracking table");
-      await choose(/skip/i);
+      await choose(/visible rows/i);
       await click("Import tracking");
       await told("1 parcel fulfilled");
-      assert.deepEqual(
-        (await api("GET", "to-ship")).map(({ order_number }: { order_number: number }) => order_number),
-        [hidden],
-      );
+      const [left, ...others] = await api("GET", "to-ship");
+      assert.deepEqual([left.number, others], [hidden, []]);
     },
   );
 

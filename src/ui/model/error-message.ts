@@ -2,7 +2,7 @@
  * Words the API's errors for people in a browser. If the API's own message advises what only a programmer can do, the
  * error is worded here from its reason and its facts, in the terms of the forms.
  */
-import { plural } from "../shared/format.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 
 export interface ApiError {
   /** The HTTP status. */
@@ -29,11 +29,11 @@ function missingUnitsText(facts: Facts): string | undefined {
   if (committed === undefined) return undefined;
   const choice = location === undefined ? "write them off" : `they are missing at ${location}`;
   return [
-    `The stock of “${name}”${location === undefined ? "" : ` at ${location}`} cannot fall by ${requested}: it has ${plural(available, "unit")} free.`,
+    `The stock of “${name}”${location === undefined ? "" : ` at ${location}`} cannot fall by ${requested}: it has ${countWithNoun(available, "unit")} free.`,
     held > 0 &&
-      `It has ${plural(held, "unit")} in holds: release these with “Write the units off”. To write off only some, pause offers to waiting lists, release the holds, and count again.`,
+      `It has ${countWithNoun(held, "unit")} in holds: release these with “Write the units off”. To write off only some, pause offers to waiting lists, release the holds, and count again.`,
     committed > 0 &&
-      `It has ${plural(committed, "unit")} committed to orders: record the parcels that have left, or return ${Math.min(committed, requested - available)} of the unshipped units, or just enough bundles that contain them, with the choice “no: ${choice}”.`,
+      `It has ${countWithNoun(committed, "unit")} committed to orders: record the parcels that have left, or return ${Math.min(committed, requested - available)} of the unshipped units, or just enough bundles that contain them, with the choice “no: ${choice}”.`,
   ]
     .filter(Boolean)
     .join(" ");
@@ -63,7 +63,7 @@ const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => stri
   "already-cancelled": ({ order }) =>
     `Order ${order} was cancelled before, so nothing of it is to be shipped or returned.`,
   "write-off-too-large": ({ location, requested, available = 0 }) =>
-    `${location} has ${plural(available, "unit")} on hand, so ${requested} cannot be missing there.`,
+    `${location} has ${countWithNoun(available, "unit")} on hand, so ${requested} cannot be missing there.`,
   "not-at-location": ({ name, location, requested, available }) =>
     `The parcel takes ${requested} of “${name}” from ${location}, which has only ${available} on hand. If the units did lie there, count that shelf first.`,
   "parts-mismatch": "The units that this parcel takes have changed. Load the page again.",
