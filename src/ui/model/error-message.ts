@@ -54,8 +54,6 @@ const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => stri
   "difference-changed": "The amounts have changed meanwhile, so nothing was exchanged. Review them again.",
   "purchase-changed":
     "This purchase has had a refund, an exchange, a correction or a payout meanwhile, so this was not saved. Close the dialog, and check its figures.",
-  "order-changed":
-    "This order has changed since you saw it, so this was not saved. Close the dialog, and check the order.",
   "stock-changed": "The stock has changed since you opened this dialog. Close it, and count again.",
   "insufficient-stock": missingUnitsText,
   "not-on-sale": ({ name, availableFrom, availableUntil }) =>

@@ -90,7 +90,7 @@ export interface Problem {
   readonly headers?: readonly string[];
 }
 
-export type ErrorFields = Readonly<Record<string, string | number | readonly object[]>>;
+export type ErrorFields = Readonly<Record<string, string | number | readonly (object | string)[]>>;
 
 export function problem(
   kind: Reason | Pick<ErrorKind, "reason" | "status">,

@@ -118,7 +118,7 @@ function refusalProblemWithKeyAdvice(
   const problem = refusalToProblem(context, refusal);
   if (keyChosen !== true || getRefusalView(context, refusal).isFinal) return problem;
   const message = `${problem.message} To try again, use a new Idempotency-Key: this one keeps this answer.`;
-  return { ...problem, message, facts: { ...problem.facts, plainMessage: problem.message } };
+  return { ...problem, message, facts: { plainMessage: problem.message, ...problem.facts } };
 }
 
 /**

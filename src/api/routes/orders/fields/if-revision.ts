@@ -1,4 +1,5 @@
 /** The field `ifRevision` of the requests that change an order, and its refusal. */
+import type { Refusal } from "../../../../app/schema.ts";
 import type { RevisionKind } from "../../../../market/changes/order-revision.ts";
 import { noteField } from "../../../http/route.ts";
 import { integerIn } from "../../../http/schemas/fields.ts";
@@ -37,18 +38,24 @@ const changeTexts: Readonly<Record<string, string>> = {
   "customer-erased": "its customer was erased",
 } satisfies Record<Exclude<RevisionKind, "payment-erased"> | "customer-erased", string>;
 
+function changeMessage({ revision, changes }: Extract<Refusal, { reason: "order-changed" }>): string {
+  return changes.length === 0
+    ? `This order has only reached revision ${revision}, so you saw another order, or changes that a restore has dropped.`
+    : `This order has changed since you saw it: ${changes.map((kind) => changeTexts[kind] ?? kind).join(", and ")}.`;
+}
+
 export const preconditionRefusals: Views["refusals"] = {
   "order-changed": {
     status: 409,
     meaning:
       "The order has changed since the revision that you sent as `ifRevision`. `changes` lists the kinds of change since then.",
-    facts: { revision: integer, changes: array(string) },
-    message({ revision, changes }) {
-      const what =
-        changes.length === 0
-          ? `This order has only reached revision ${revision}, so you saw another order, or changes that a restore has dropped`
-          : `This order has changed since you saw it: ${changes.map((kind) => changeTexts[kind] ?? kind).join(", and ")}`;
-      return `${what}. Read the order again, and send its \`revision\` if your change is still right.`;
-    },
+    facts: { revision: integer, changes: array(string), plainMessage: optional(string) },
+    values: (refusal) => ({
+      revision: refusal.revision,
+      changes: refusal.changes,
+      plainMessage: changeMessage(refusal),
+    }),
+    message: (refusal) =>
+      `${changeMessage(refusal)} Read the order again, and send its \`revision\` if your change is still right.`,
   },
 };
