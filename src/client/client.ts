@@ -297,8 +297,11 @@ export class BazaarClient {
   /**
    * Record the parcels listed in a spreadsheet (docs/shipping.md). Importing the same file again changes nothing. See `POST /to-ship/import`.
    */
-  async importParcels(file: string | Uint8Array, { dryRun = false } = {}): Promise<O.ParcelImportResult> {
-    return await importParcels(this.#api, file, dryRun);
+  async importParcels(
+    file: string | Uint8Array,
+    options: T.ParcelImportOptions = {},
+  ): Promise<O.ParcelImportResult> {
+    return await importParcels(this.#api, file, options);
   }
 
   /**
@@ -678,8 +681,12 @@ export class BazaarClient {
    * lines instead. See `GET /orders`.
    */
   async exportOrders(options: T.OrderExport = {}): Promise<string> {
+    return await this.#exportCsv("/orders", options);
+  }
+
+  async #exportCsv(path: string, options: object): Promise<string> {
     const { answer } = await this.#api.get(
-      "/orders",
+      path,
       { ...options, format: "csv" },
       { delayMs: exportExtraTimeMs },
     );
@@ -835,6 +842,14 @@ export class BazaarClient {
       { ...options, delivery: name },
       "receive",
     );
+  }
+
+  /**
+   * Export a count sheet as the text of a CSV file. Fill in its column `counted`, and pass it to `countStock`. See
+   * `GET /items`.
+   */
+  async exportCountSheet(options: Pick<T.OrderExport, "decimal"> = {}): Promise<string> {
+    return await this.#exportCsv(`/${await this.resource()}`, { ...options, countSheet: true });
   }
 
   /**

@@ -90,7 +90,7 @@ export interface Problem {
   readonly headers?: readonly string[];
 }
 
-export type ErrorFields = Readonly<Record<string, string | number | readonly object[]>>;
+export type ErrorFields = Readonly<Record<string, string | number | readonly (object | string)[]>>;
 
 export function problem(
   kind: Reason | Pick<ErrorKind, "reason" | "status">,
@@ -196,6 +196,7 @@ export const readTimedOut = problem("unavailable", "No replica could answer in t
 export const freshReadTimedOut = problem(
   "unavailable",
   "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",
+  { plainMessage: readTimedOut.message },
 );
 export const noReplicaAnswered = problem(
   "unavailable",

@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
-import { TitleCorrectionDetector } from "./corrected-titles.ts";
+import { importLimits } from "../../imports/findings/limits.ts";
+import { TitleCorrectionDetector } from "../../imports/match/corrected-titles.ts";
+import type { MarketLookup } from "../../imports/match/market-lookup.ts";
+import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
   allItems,
   askSimilarOptions,
@@ -11,9 +14,6 @@ import {
   importSuccessfully,
   importWarnings,
 } from "./import.test-support.ts";
-import { importLimits } from "./limits.ts";
-import type { FindItems } from "./source-lookup.ts";
-import { buildSpellingIndex } from "./spelling-index.ts";
 
 test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", async () => {
   const others = [..."bcdfghjklm"].flatMap((letter) => [
@@ -97,14 +97,14 @@ test("if there are too many titles to check for typos, the import warns or refus
     const titles = new TitleCorrectionDetector(false, similar);
     for (let line = 1; line <= rows; line++)
       titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
-    const find: FindItems = async ({ ids }) =>
+    const find: MarketLookup["items"] = async ({ ids }) =>
       ids.filter((id) => id <= items).map((id) => ({ id, name: id < items ? `${id}` : "Kettel" }) as ItemRow);
-    return JSON.stringify(await titles.check(() => false, find, undefined));
+    return JSON.stringify(await titles.check(() => false, { items: find }));
   };
-  assert.match(await check("ask", 1, many), /"problem".*Kettle.* may be .*Kettel/);
-  // The back office replaces the words "say --similar new" with the name of its own control.
-  assert.match(await check("ask", many, 1), /"problem".*too many to check.*say --similar new/);
-  assert.match(await check("warn", 1, many), /"warning":"Only 20000 titles/);
+  assert.match(await check("ask", 1, many), /"similar-title".*Kettle.* may be .*Kettel/);
+
+  assert.match(await check("ask", many, 1), /"too-large".*too many to check.*say --similar new/);
+  assert.match(await check("warn", 1, many), /"incomplete-check".*Only 20000 titles/);
   assert.equal(await check("ask", many, 0), "[]");
 });
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
-import { buildWorkbook, sheetXml } from "../../spreadsheets/xlsx/workbook.test-support.ts";
+import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
 
 /** A shop with the orders 0 to 3, each of two LPs and a download. */
 async function shopWithOrders(t: TestContext) {
@@ -93,7 +93,10 @@ test("a label program's table is read, and the reply says how", async (t) => {
     },
     ignoredColumns: ["Order ID", "Line 1", "Tracking", "Insured"],
   });
-  assert.match(JSON.stringify(problems), /^\[\{"line":4,"order":2,"problem":"The quantity is not[^}]*\}\]$/);
+  assert.match(
+    JSON.stringify(problems),
+    /^\[\{"line":4,"problem":"The quantity is not[^\]]*\],"order":2\}\]$/,
+  );
   assert.match(
     JSON.stringify(warnings),
     /Insured.*On hold.*not understood.*skipped.*Void.*skipped.*Cancelled/,

@@ -1,0 +1,61 @@
+/**
+ * Converts a workbook's cells to CSV cells, so that one reader serves both formats. Each row stays on one line. A
+ * numeric cell is always written with a decimal point, whichever decimal mark the sheet's text cells use.
+ */
+import { dayMs } from "../../../lib/iso-time.ts";
+
+/**
+ * A marker appended to a numeric cell, to show that its decimal mark is certainly a point. The cell's display format
+ * follows the marker: nothing, a currency, or `date`. XML forbids this character, so no text cell contains it.
+ */
+const numberMarker = "\uffff";
+
+/** The placeholder text for a formula cell whose value was not saved in the workbook. */
+export const uncomputedFormula = "#FORMULA!";
+
+/** Spreadsheets show this many significant digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */
+const significantDigits = 15;
+
+/** Converts a number, as the workbook's XML stores it, to the text of a CSV cell. */
+export function numberCell(stored: string, currency = "", hasTwoDecimals = false): string {
+  if (currency === "" && /^\d{1,15}$/.test(stored)) return stored;
+  const number = Number(Number(stored).toPrecision(significantDigits));
+  if (!Number.isFinite(number)) return stored;
+  // A number with more than 15 digits, such as a long barcode, has lost digits. Writing it with an exponent lets the
+  // import detect that.
+  if (Math.abs(number) >= 10 ** significantDigits) return number.toExponential().toUpperCase();
+  if (currency === "" && Number.isInteger(number)) return String(number);
+  // The last zero may belong to a code, such as 101.10. No digit is rounded away, because the number may be a price.
+  return `${hasTwoDecimals ? String(number).replace(/\.\d$/, "$&0") : number}${numberMarker}${currency}`;
+}
+
+export const scientificCell = (stored: string): string =>
+  Number(stored).toExponential().toUpperCase() + numberMarker;
+
+export const withoutNumberMarker = (cell: string): string =>
+  cell.includes(numberMarker) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
+
+/** Returns a number cell's display format: a currency symbol, `date`, or an empty string. */
+export const displayFormatOf = (cell: string): string => cell.slice(withoutNumberMarker(cell).length + 1);
+
+/** Converts a workbook's serial day number to Unix milliseconds, rounded to seconds. */
+export function serialDaysToUnixMs(days: number, countsFrom1904: boolean): number {
+  const epoch = countsFrom1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30);
+  return epoch + Math.round((days * dayMs) / 1_000) * 1_000;
+}
+
+/**
+ * Converts a time to the text of a CSV cell, marked as a date. The text has no time zone, because workbooks store none.
+ */
+export function dateCell(ms: number): string {
+  const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) return "#VALUE!";
+  return `${date.toISOString().slice(0, -5).replace("T00:00:00", "").replace("T", " ")}${numberMarker}date`;
+}
+
+/**
+ * Quotes a CSV cell if necessary. Line breaks become vertical tabs, which count as white space but do not shift line
+ * numbers.
+ */
+export const quoteCsvCell = (text: string): string =>
+  /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""').replace(/[\r\n]/g, "\v")}"` : text;

@@ -1,0 +1,47 @@
+/** Limits on imports of items. A front-end runs one import at a time, and refuses others with 409. */
+export const importLimits = {
+  fileBytes: 64 * 1024 * 1024,
+  /**
+   * An oversized upload is still read and discarded, up to this many bytes, so that the client receives the refusal.
+   */
+  drainBytes: 256 * 1024 * 1024,
+  /** How many rows are compared with the market's items in one batch, unless a product has more variants than this. */
+  rowsPerComparison: 250,
+  /**
+   * How many rows with options (size, colour) are matched before yielding to the event loop. Each such row may be
+   * compared with all variants of its product.
+   */
+  variantsPerTurn: 25,
+  /** Maximum number of ids, names and skus that one query looks up. */
+  keysPerQuery: 2_000,
+  /**
+   * An import checks whether new items' titles resemble those of existing items. This is the maximum number of new
+   * titles to check. With `similar=warn`, it is also the maximum number of existing items to compare them with.
+   */
+  titlesCompared: 20_000,
+  /**
+   * How many times an import may repeat its comparison of the file with the market. One repetition is needed if
+   * seemingly new rows turn out to be existing products with corrected titles, and another to match those products'
+   * options.
+   */
+  repeatedComparisons: 2,
+  /**
+   * An import's rows are sent to the market in parts of at most this encoded size and this many rows. They are small
+   * because a replica checks and applies a part without yielding to other requests.
+   */
+  partBytes: 32 * 1024,
+  partRows: 250,
+  /** Maximum number of problems and changes that a reply lists. */
+  listed: 100,
+  /** Maximum number of changed values in a preview. */
+  previewed: 1_000,
+  /** Maximum number of skipped unknown items that a reply lists. */
+  listedUnknown: 10_000,
+  /**
+   * How long the front-end waits for a committed import to be applied, before telling the client that the outcome is
+   * unknown.
+   */
+  carryOutMs: 120_000,
+  /** How long an import's connection may stay idle while the client waits for the reply. */
+  replyMs: 10 * 60_000,
+} as const;

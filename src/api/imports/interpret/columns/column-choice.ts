@@ -1,0 +1,290 @@
+/**
+ * Decides which column of an imported table supplies each item field. If two headings could supply the same field, an
+ * error asks the user to choose.
+ */
+
+import { Finding, finding } from "../../findings/finding.ts";
+import { quoteCellText } from "../../findings/quote-cell-text.ts";
+import { byInterface, unworded } from "../../findings/remedies.ts";
+import { type HeadingMeaning, matchKinds, normalizeHeading } from "./heading-meaning.ts";
+import { type ItemColumn, itemColumns, stocktakeHeadings } from "./item-columns.ts";
+import { rivalColumnsSentence, settleRivalColumns } from "./rival-columns.ts";
+import { findHeadingIndexes, type UserColumnMapping, useColumn, useColumnAt } from "./user-column-mapping.ts";
+
+export interface TableSample {
+  readonly headings: readonly string[];
+  /** For each heading, the item field that it appears to name, if any. */
+  readonly meanings: readonly (HeadingMeaning | undefined)[];
+  /** The cells of the first rows below the headings. */
+  readonly rows: readonly (readonly string[])[];
+}
+
+export interface ColumnChoice {
+  /** Maps each item field that the table has to its column's index. */
+  readonly columns: ReadonlyMap<ItemColumn, number>;
+  /**
+   * The index of the `Product ID` column. Set only if the sku is taken from a different column, such as `Product
+   * Code/SKU`.
+   */
+  readonly idPlace?: number;
+  /**
+   * Set if the quantity column may really be a yes/no column: it has only 0 and 1, under a heading such as `In stock`.
+   */
+  readonly mayBeYesNo: boolean;
+  /** Pairs of columns with one meaning that agree in the first rows, and the error for a later row in which they differ. */
+  readonly copies: readonly {
+    readonly places: readonly [chosen: number, copy: number];
+    readonly problem: Finding;
+  }[];
+  /** Warnings about ignored headings that the user may have meant to import. */
+  readonly warnings: readonly Finding[];
+  /** The one of `warnings` that names a second heading for the quantity. */
+  readonly quantityWarning: Finding | undefined;
+}
+
+/**
+ * Chooses a table column for each item field, or returns a finding. `named` holds the user's choices. For a shop
+ * platform's export, `known` maps each remaining field to the indexes of its candidate columns.
+ */
+export function chooseColumns(
+  start: TableSample,
+  named: UserColumnMapping,
+  known: ReadonlyMap<ItemColumn, readonly number[]> = new Map(),
+): ColumnChoice | Finding {
+  const table = reinterpretProductColumn(start, named);
+  const { headings, meanings } = table;
+  const columns = new Map<ItemColumn, number>();
+  for (const [column, heading] of named) {
+    if (heading === "") continue;
+    const place = namedColumnIndex(column, heading, headings);
+    if (place instanceof Finding) return place;
+    columns.set(column, place);
+  }
+  const taken = new Set(columns.values());
+  for (const [column, [place, other]] of known) {
+    if (place === undefined || taken.has(place)) continue;
+    if (other !== undefined) return rivalColumnsProblem(column, [place, other], headings);
+    columns.set(column, place);
+    taken.add(place);
+  }
+  const idPlace = findProductIdColumn(table);
+  const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
+  const warnings: Finding[] = [];
+  let quantityWarning: Finding | undefined;
+  const copies: ColumnChoice["copies"][number][] = [];
+  for (const column of Object.keys(itemColumns) as ItemColumn[]) {
+    if (named.has(column) || known.has(column)) continue;
+    if ((column === "options" || column === "productTerms") && !columns.has("product")) continue;
+    const meant = free.filter((i) => meanings[i]?.column === column);
+    const places =
+      column === "quantity"
+        ? quantityColumnIndexes(meant, table)
+        : column === "sku" && idPlace !== undefined
+          ? meant.filter((i) => headingMentionsSku(headings[i]))
+          : meant;
+    const rivals =
+      column === "price" ? priceColumnIndexes(places, free, table) : bestMatchingColumns(places, table);
+    const filled = rivals.filter((i) => nonEmptyCells(i, table.rows).length > 0);
+    // Normally an empty candidate column loses to a filled one. But a `Sale price` column may hold discounts, so it
+    // must not win merely because the regular price column is empty.
+    const isDiscount = filled.some((i) => salePricePattern.test(normalizeHeading(headings[i] ?? "")));
+    const settled = settleRivalColumns(rivals, table.rows);
+    const [chosen, other] = isDiscount ? rivals : [settled.chosen, settled.rival];
+    if (chosen === undefined) continue;
+    if (other !== undefined) return rivalColumnsProblem(column, [chosen, other], headings);
+    if ((column === "options" || column === "uses") && isFreeTextColumn(chosen, table)) {
+      const heading = headings[chosen] ?? "";
+      warnings.push(
+        finding.unreadColumn`${{ heading }} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, use ${useColumn(column, heading)}.`,
+      );
+      continue;
+    }
+    columns.set(column, chosen);
+    for (const copy of settled.copies)
+      copies.push({
+        places: [chosen, copy],
+        problem: rivalColumnsProblem(column, [chosen, copy], headings),
+      });
+    if (rivals.length > 1 && filled.length < 2)
+      warnings.push(
+        finding.unreadColumn`${{ heading: headings[chosen] }} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${{ headings: rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? "") }}.`,
+      );
+    const rival = places.find(
+      (i) => !rivals.includes(i) && !salePricePattern.test(normalizeHeading(headings[i] ?? "")),
+    );
+    if (rival !== undefined && (column === "price" || column === "quantity"))
+      warnings.push(
+        finding.unreadColumn`${{ heading: headings[chosen] }} was read. ${rivalColumnsProblem(column, [chosen, rival], headings).words}`,
+      );
+    if (rival !== undefined && column === "quantity") quantityWarning = warnings.at(-1);
+  }
+  const quantity = named.has("quantity") ? undefined : columns.get("quantity");
+  const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
+  if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
+    warnings.push(
+      finding.unreadColumn`${{ heading: headings[product] }} was not read, because the file has no options. If the items are variants of these products, use ${useColumn("product", headings[product])}.`,
+    );
+  return {
+    columns,
+    warnings,
+    quantityWarning,
+    copies,
+    ...(idPlace !== undefined && { idPlace }),
+    mayBeYesNo: quantity !== undefined && classifyYesNoColumn(quantity, table) === "perhaps",
+  };
+}
+
+/**
+ * Returns the index of the column that the user has named as `options`, if it has bare values such as `XL` instead of
+ * `name=value` pairs.
+ */
+export function findBareOptionColumn(
+  { headings, rows }: TableSample,
+  named: UserColumnMapping,
+): number | undefined {
+  const place = namedColumnIndex("options", named.get("options") ?? "", headings);
+  if (place instanceof Finding || named.get("product")) return undefined;
+  const cells = nonEmptyCells(place, rows);
+  return cells.length > 0 && !cells.some((cell) => cell.includes("=")) ? place : undefined;
+}
+
+const headingMentionsSku = (heading = ""): boolean => /\bsku\b/.test(normalizeHeading(heading));
+
+function findProductIdColumn({ headings, meanings }: TableSample): number | undefined {
+  const place = headings.findIndex((heading) => /^product ?id$/.test(normalizeHeading(heading)));
+  const skus = meanings.filter((meaning, i) => meaning?.column === "sku" && headingMentionsSku(headings[i]));
+  return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
+}
+
+/**
+ * Decides what a `Product` column means. If the file also has columns for options or for a product's terms of sale, it
+ * names the product that groups the variants. Otherwise it holds the item names.
+ */
+function reinterpretProductColumn(table: TableSample, named: UserColumnMapping): TableSample {
+  const hasVariants = table.meanings.some(
+    (meaning, i) =>
+      meaning?.column === "productTerms" || (meaning?.column === "options" && !isFreeTextColumn(i, table)),
+  );
+  if (hasVariants || named.has("options") || isBazaarExport(table)) return table;
+  const name = { column: "name", match: "other name" } as const;
+  return { ...table, meanings: table.meanings.map((one) => (one?.column === "product" ? name : one)) };
+}
+
+const isBazaarExport = ({ meanings }: TableSample): boolean =>
+  meanings.some((one) => one?.column === "exported");
+
+/**
+ * Whether a column that should have `name=value` pairs has free text instead. For example, a column `Uses` may describe
+ * what an item is good for, instead of listing a bundle's components.
+ */
+function isFreeTextColumn(place: number, table: TableSample): boolean {
+  const pair = table.meanings[place]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
+  const cells = nonEmptyCells(place, table.rows);
+  return !isBazaarExport(table) && cells.length > 0 && !cells.some((cell) => pair.test(cell));
+}
+
+const nonEmptyCells = (place: number, rows: TableSample["rows"]): readonly string[] =>
+  rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
+
+function namedColumnIndex(
+  column: ItemColumn,
+  heading: string,
+  headings: readonly string[],
+): number | Finding {
+  const [place, other] = findHeadingIndexes(heading, headings);
+  if (place !== undefined)
+    return other === undefined ? place : rivalColumnsProblem(column, [place, other], headings);
+  if (/^[1-9]\d*$/.test(heading) && Number(heading) <= headings.length) return Number(heading) - 1;
+  return finding.missingColumn`${byInterface(useColumn(column, heading.slice(0, 100)).message, quoteCellText(heading))} names no column of the file. Choose one of ${{ headings }}.${unworded(useColumn(column))}`;
+}
+
+function rivalColumnsProblem(
+  column: ItemColumn,
+  places: readonly [number, number],
+  headings: readonly string[],
+): Finding {
+  const [first, second] = places.map((place) => useColumnAt(column, place, headings));
+  return finding.rivalColumns`${rivalColumnsSentence(itemColumns[column][0], places, headings)} Choose with ${first} or ${second}, or delete the other.`;
+}
+
+export const isStocktakeHeading = (heading = ""): boolean =>
+  stocktakeHeadings.includes(normalizeHeading(heading));
+
+/**
+ * Returns the candidate columns whose headings match best. A stocktake column such as `counted` loses a tie with any
+ * other column. An empty stocktake column is chosen only as a last resort.
+ */
+function bestMatchingColumns(
+  places: readonly number[],
+  { headings, meanings, rows }: TableSample,
+): readonly number[] {
+  const counts = places.filter((i) => isStocktakeHeading(headings[i]));
+  const others = places.filter((i) => !counts.includes(i));
+  const filled = counts.filter((i) => nonEmptyCells(i, rows).length > 0);
+  const ranked = matchKinds.flatMap((match) =>
+    [others, filled].map((some) => some.filter((i) => meanings[i]?.match === match)),
+  );
+  return ranked.find((some) => some.length > 0) ?? counts;
+}
+
+const salePricePattern = /sales? ?price/;
+const regularPricePattern = /regul|régul|normal/;
+/** Matches headings that contain `price` but do not mean what a customer pays for one unit. */
+const nonSellingPricePattern = /cost|purchas|wholesale|buy|supplier|vendor|total|date|sales? ?price/;
+
+/**
+ * Returns the columns that may hold the selling price. If it returns several, the user must choose.
+ *
+ * `Sale price` is ambiguous. In a shop platform's export it is a discount that few items have, while in other files it
+ * is the normal selling price. So a column such as `Regular price` is preferred to it. If `Sale price` is still the
+ * best match, any other column that may be a selling price is returned with it.
+ */
+function priceColumnIndexes(
+  places: readonly number[],
+  free: readonly number[],
+  table: TableSample,
+): readonly number[] {
+  const has = (pattern: RegExp, i: number): boolean =>
+    pattern.test(normalizeHeading(table.headings[i] ?? ""));
+  const hasRegular = places.some((i) => has(regularPricePattern, i));
+  const best = bestMatchingColumns(
+    hasRegular ? places.filter((i) => !has(salePricePattern, i)) : places,
+    table,
+  );
+  if (!best.some((i) => has(/sale ?price/, i))) return best;
+  const unknown = free.filter((i) => !best.includes(i) && table.meanings[i]?.column !== "priceMinor");
+  return [...best, ...unknown.filter((i) => has(/price\b/, i) && !has(nonSellingPricePattern, i))];
+}
+
+/**
+ * Returns the candidate columns for the quantity. A column that certainly holds yes/no values is excluded. One that
+ * might, such as a column of 0 and 1, is used only if there is no other candidate.
+ */
+function quantityColumnIndexes(places: readonly number[], table: TableSample): readonly number[] {
+  const counts = places.filter((i) => classifyYesNoColumn(i, table) === "no");
+  return counts.length > 0 ? counts : places.filter((i) => classifyYesNoColumn(i, table) === "perhaps");
+}
+
+/** Matches headings such as `In stock`, under which some files have a number of units and others have yes or no. */
+const availabilityHeadingPattern =
+  /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?available|auf lager|en stock)$/;
+
+/** Whether a column whose heading suggests a quantity actually holds yes/no values. */
+function classifyYesNoColumn(place: number, { headings, rows }: TableSample): "yes" | "perhaps" | "no" {
+  const heading = headings[place] ?? "";
+  const isQuestion = heading.includes("?");
+  const cells = nonEmptyCells(place, rows);
+  if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
+  // In a stocktake sheet, a column with a heading such as `Counted` may hold no quantities. It may instead say whether,
+  // when or by whom each item was counted.
+  if (
+    isStocktakeHeading(heading) &&
+    cells.length > 0 &&
+    cells.every((cell) => /^\D*$|\d[-/.]\d\d?[-/.]\d/.test(cell))
+  )
+    return "yes";
+  if (!isQuestion && !availabilityHeadingPattern.test(normalizeHeading(heading))) return "no";
+  if (cells.some((cell) => /\d/.test(cell) && !/^[01](?:[.,]0{1,2})?$/.test(cell))) return "no";
+  if (isQuestion || (cells.length > 0 && cells.every((cell) => /^\p{L}/u.test(cell)))) return "yes";
+  return cells.some((cell) => cell.startsWith("1")) ? "perhaps" : "no";
+}

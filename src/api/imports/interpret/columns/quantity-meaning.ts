@@ -1,0 +1,41 @@
+/** Decides from a table's headings whether its quantities include the held and committed units. */
+import { normalizeHeading } from "./heading-meaning.ts";
+import { itemColumns } from "./item-columns.ts";
+import { fixedSaleTermColumns } from "./term-columns.ts";
+
+/**
+ * What the numbers in an imported quantity column mean:
+ * - `onHand`: all units on the shelf.
+ * - `available`: the units that can be bought.
+ * - `exported`: the available units, as written by Bazaar's own export. A person may have overwritten them with a count
+ *   of the shelf.
+ */
+export type QuantityMeaning = "onHand" | "available" | "exported";
+
+/**
+ * The headings of two read-only stock columns in Bazaar's export of items. The export has them only if some item
+ * requires shipping.
+ */
+export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"] as const;
+
+/** The headings of the count sheet that Bazaar exports. */
+export const countSheetHeadings = ["sku", "name", "location", "counted"] as const;
+
+const onHandHeadingPattern = /[oi]n ?hand|physical|counted|gezählt/;
+const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;
+
+/**
+ * Decides what the numbers in a quantity column mean, such as units on hand or units available. `heading` is the
+ * column's heading without any location's name. `headings` are all headings of the file.
+ */
+export function inferQuantityMeaning(heading: string, headings: readonly string[]): QuantityMeaning {
+  const words = normalizeHeading(heading);
+  if (onHandHeadingPattern.test(words)) return "onHand";
+  if (availableHeadingPattern.test(words)) return "available";
+  const has = (wanted: string): boolean =>
+    headings.some((one) => normalizeHeading(one) === normalizeHeading(wanted));
+  const isExport =
+    [...readOnlyStockHeadings, ...itemColumns.exported].some(has) ||
+    fixedSaleTermColumns.every((column) => has(itemColumns[column][0]));
+  return words === "quantity" && isExport ? "exported" : "onHand";
+}

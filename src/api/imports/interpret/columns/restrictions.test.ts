@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Finding } from "../../findings/finding.ts";
+import { openItemFile } from "../item-file.ts";
+import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
+
+async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
+  const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
+  assert.ok(!(file instanceof Finding));
+  return collectRows(file).flatMap((row) => ("name" in row ? [row.terms] : []));
+}
+
+const retiredTerms = { retired: "yes" };
+
+test('a column such as "active" or "Status" can retire an imported item, but never puts an item back on sale', async () => {
+  for (const [heading, off, on] of [
+    ["active", "false", "true"],
+    ["Published", "FALSE", "TRUE"],
+    ["is_disabled", "1", "0"],
+    ["Status", "Draft", "active"],
+  ])
+    assert.deepEqual(
+      await importedSaleTerms(`name,${heading}\nA,${off}\nB,${on}`),
+      [retiredTerms, undefined],
+      heading,
+    );
+});
+
+test("a selling restriction in a Shopify or WooCommerce product row applies to all of the product's variants", async () => {
+  const shopify = "Handle,Title,Option1 Value,Published,Status\ntop,Top,S,FALSE,active\ntop,,M,,";
+  assert.deepEqual(await importedSaleTerms(shopify), [retiredTerms, retiredTerms]);
+  const woo =
+    "ID,Type,Name,Regular price,Parent,Sold individually?\n1,variable,Top,,,1\n2,variation,Top S,5,id:1,0\n3,simple,Hat,5,,0";
+  assert.deepEqual(await importedSaleTerms(woo), [
+    { maxPerOrder: "1", requiresShipping: "yes" },
+    { requiresShipping: "yes" },
+  ]);
+});
+
+test("a selling restriction that the import cannot apply, such as a minimum order quantity, causes a warning for its rows", async () => {
+  const namedColumns = new Map([["retired", ""]] as const);
+  for (const [heading, free, cell] of [
+    ["active", "1", "0"],
+    ["Visibility in catalog", "visible", "hidden"],
+    ["Minimum order quantity", "1", "6"],
+    ["max_cart_qty", "0", "2"],
+    ["In stock?", "1", "0"],
+  ]) {
+    const { rows, warnings } = await summarizeFile(`name,${heading}\nA,${free}\nB,${cell}`, { namedColumns });
+    assert.deepEqual(rows, ["A", "B"]);
+    assert.match(warnings.join(), /^3: .* may restrict selling/, heading);
+  }
+});

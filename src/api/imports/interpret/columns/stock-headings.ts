@@ -1,0 +1,145 @@
+/**
+ * The words in the headings of delivery notes and count sheets. A word may rule a column out as the quantity, or raise
+ * a question. It never decides between two columns that could both be the quantity.
+ */
+import { amountWords, isDeliveredHeading } from "./delivery-columns.ts";
+import { type HeadingMeaning, headingKey, normalizeHeading } from "./heading-meaning.ts";
+import { parseLocationHeading } from "./store-columns.ts";
+import type { UserColumnMapping } from "./user-column-mapping.ts";
+
+type HeadingTest = (heading: string) => boolean;
+
+/** Tests whether one of the patterns matches whole words of a heading. */
+function containing(...patterns: readonly string[]): HeadingTest {
+  const pattern = new RegExp(`(?:^| )(?:${patterns.join("|")})(?: |$)`);
+  return (heading) => pattern.test(normalizeHeading(heading.slice(0, 100)));
+}
+
+/** Tests whether one of the patterns matches all of a heading's `headingKey`. */
+function consistingOf(...patterns: readonly string[]): HeadingTest {
+  const pattern = new RegExp(`^(?:${patterns.join("|")})$`);
+  return (heading) => pattern.test(headingKey(heading.replace(/@.*/s, "").replace(/#|n°/i, " no ")));
+}
+
+const numberWords = "(?:no|nr|num|number|nummer|id|code|ref)";
+const sentWords =
+  "(?:ship|shp|shipment|del|deliv|rec|receive|receipt|sent|supplied|d[ie]spatch(?:ed)?|packed)";
+
+const saysSent = consistingOf(sentWords + amountWords, amountWords + sentWords, "supplied|d[ie]spatched");
+export const saysDelivered: HeadingTest = (heading) => isDeliveredHeading(heading) || saysSent(heading);
+export const saysCounted = consistingOf(
+  `(?:physical|actual|stock|cycle|new|first|second|final|${amountWords})?(?:re)?count(?:ed)?${amountWords}?\\d?`,
+  `physical(?:${amountWords}|[qs]oh)?|stocktake|gezählt|zählmenge|istbestand|inventur(?:menge|bestand)?|conteo|compté|geteld`,
+);
+export const saysStock = containing(
+  "(?:in)?stock|[oi]n ?hand|soh|qoh|inventory|available|\\S*bestand|lager|existencias|giacenza|voorraad|estoque",
+);
+
+/** Whether a title, or a heading beside the quantity, names the document of a job. */
+export const namesDocument = {
+  receive: containing(
+    "(?:delivery|d[ie]spatch) ?(?:note|docket)s?|packing ?(?:list|slip)|goods recei(?:pts?|ved)",
+    "lieferschein|bon de livraison|albarán|pakbon",
+  ),
+  count: containing(
+    "stock ?tak(?:e|ing)|(?:stock|cycle|inventory) counts?|count (?:sheet|date)|physical inventory",
+    "inventur(?:liste)?|zählliste",
+  ),
+} as const;
+
+export const isPriceHeading = containing(
+  "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",
+);
+/** Whether a heading may stand above units as well as above the price of those units. */
+export const isAmountHeading = containing(
+  "amount|amt|(?:sub)?total[e]?|sum|net|gross|ext|extended|extension|summe|gesamt|netto|brutto|gp|totaal",
+);
+/** Whether a heading is that of an invoice line's amount. `Net weight` and `Gross price` are not. */
+export const isLineAmountHeading = consistingOf(
+  "(?:line|net|total)?(?:amount|total)|(?:total|ext|extended)price|(?:gesamt)?betrag|gesamt(?:preis)?|montant|importe",
+);
+const isOtherMeasure = containing(
+  "value|\\S*wert|\\S*betrag|montant|importe|tax|vat|gst|mw ?st|tva|iva|disc|discount|rabatt",
+  "weight|grams|\\S*gewicht|poids|date|\\S*datum|expiry|by$|read only|not editable",
+  "(?:document|reference|id|type|status|comments?|remarks?|bemerkung(?:en)?|signature|initials)$|^(?:comments? )?notes?$",
+);
+const isSerialNumber = consistingOf(
+  `(?:po|order)?(?:line|ln|row|pos|position|seq|po|lot|batch|serial|hsn?)(?:item)?${numberWords}?|no|nr|id|sn`,
+  `(?:s|sl|sr|lfd|(?:purchase|sales)?order|invoice|delivery|tracking|tag|carton|box|pallet|page|bestell|auftrags)${numberWords}`,
+);
+export const isBarcodeHeading = containing("bar ?code|(?:ean|gtin|upc|isbn)\\d*|strichcode|barres|barras");
+const itemCode = `(?:sku|item|product|article|part|material)${numberWords}`;
+const isItemCodeHeading = consistingOf(itemCode, "stockcode");
+export const isCodeHeading = consistingOf(
+  `(?:supplier|vendor|customer|your|our)?(?:sku|code|ref|${itemCode}|(?:stock|inventory)${numberWords})`,
+);
+const isBinHeading = consistingOf(
+  `(?:storage|stock)?(?:bin|shelf|rack|aisle|slot|bay|zone|area|location|loc){1,2}(?:name|${numberWords})?`,
+  "lagerplatz|stellplatz|(?:lager)?fach|regal|emplacement|ubicación",
+);
+export const isSiteHeading = consistingOf(
+  `(?:receiving)?(?:warehouse|wh|whse?|store|site|branch|depot|outlet|filiale|standort|lagerort|almacén|entrepôt)(?:name|${numberWords})?`,
+);
+export const isPlaceHeading: HeadingTest = (heading) => isBinHeading(heading) || isSiteHeading(heading);
+
+const packWords =
+  "cartons?|ctns?|cases?|cs|box(?:es)?|bx|pack(?:et|age)?s?|pk[gt]?s?|crates?|pallets?|dozens?|do?z|kartons?|paletten?|colis|cajas?";
+export const saysPacks = containing(`\\d*(?:${packWords})\\d*`);
+export const isUnitHeading = consistingOf(
+  "(?:order|purchase)?(?:units?|uo?m)|unitofmeasure|(?:mengen)?einheit|me|unité|unidad|unità|eenheid",
+);
+/** Whether a cell under such a heading is harmless: empty, or a word for one piece. Any other unit is a question. */
+export const isSingleUnit = (cell: string): boolean =>
+  /^(?:1 ?)?(?:|ea|each|pcs?|pces?|pieces?|units?|items?|singles?|nos?|st|stk|stck|stück|stuks?|pièces?|pz|u|un|uds?|unidad(?:es)?|unités?|c62|h87|-)\.?$/i.test(
+    cell,
+  );
+
+/** Whether a cell says that units did not arrive, or cannot be sold. */
+export const saysUndelivered = containing(
+  "back ?order(?:ed|s)?|b o|to follow|out of stock|not (?:yet )?(?:shipped|delivered|received)|\\d+ short",
+  "outstanding|pending|in transit|cancell?ed|missing|damaged|broken|rejected|rückstand|nachlieferung|reliquat",
+);
+
+/** Whether a heading speaks of packs, or of units that need not be on the shelf. */
+export const saysOtherUnits = containing(
+  packWords,
+  "(?:back ?)?order(?:ed)?|bestell\\S*|expected|outstanding|variance|diff|difference|differenz|adjustment|damaged",
+);
+
+const saysQuantity = containing("qty|quantity|to date");
+const saysUnits = containing(amountWords);
+
+/** Whether a heading says that its numbers are not units. */
+export const isRuledOut: HeadingTest = (heading) =>
+  !saysQuantity(heading) &&
+  [isPriceHeading, isOtherMeasure, isSerialNumber, isBarcodeHeading, isCodeHeading].some((is) => is(heading));
+
+export const suggestsUnits: HeadingTest = (heading) =>
+  [saysUnits, saysDelivered, saysCounted, saysStock].some((says) => says(heading)) &&
+  !isRuledOut(heading) &&
+  !isBinHeading(heading);
+
+/**
+ * Gives at most one column the meaning `quantity`. That is enough to find the table, whose rows then decide which
+ * column is read. If no column names the items, their code does, or else their description.
+ */
+export function meaningsInStockFile(
+  headings: readonly string[],
+  meanings: readonly (HeadingMeaning | undefined)[],
+  named: UserColumnMapping,
+): (HeadingMeaning | undefined)[] {
+  const known = meanings.findIndex((meaning) => meaning?.column === "quantity");
+  const quantity =
+    known >= 0 || headings.some(parseLocationHeading)
+      ? known
+      : headings.findIndex((heading, i) => meanings[i] === undefined && suggestsUnits(heading));
+  const hasItems = meanings.some((meaning) => ["name", "sku", "product"].includes(meaning?.column ?? ""));
+  const code = hasItems || named.get("name") || named.has("sku") ? -1 : headings.findIndex(isItemCodeHeading);
+  return meanings.map((meaning, i) => {
+    if (i === quantity) return { column: "quantity", match: "words" };
+    if (i === code) return { column: "sku", match: "words" };
+    if (meaning?.column === "title" && !hasItems && code < 0 && !named.get("sku"))
+      return { ...meaning, column: "name" };
+    return meaning?.column === "quantity" ? undefined : meaning;
+  });
+}

@@ -1,0 +1,71 @@
+/**
+ * The user's own mapping of headings to item fields, as in `--column price="Regular price"`, for files whose headings
+ * are not recognised.
+ */
+
+import type { Phrase } from "../../findings/finding.ts";
+import { remedy } from "../../findings/remedies.ts";
+import { findColumnByName, normalizeHeading } from "./heading-meaning.ts";
+import { type ItemColumn, itemColumns } from "./item-columns.ts";
+
+/**
+ * Maps an item field to the heading, or the 1-based column number, that the user chose for it. An empty string means
+ * that the field is not imported, whatever the headings say.
+ */
+export type UserColumnMapping = ReadonlyMap<ItemColumn, string>;
+
+/** Returns the column's name as it is typed on the command line, such as `max-per-order`. */
+export const columnOptionName = (column: ItemColumn): string => itemColumns[column][0].replaceAll(" ", "-");
+
+/** The remedy that reads a column as this field, or none if `heading` is empty. Without one, the user chooses it. */
+export function useColumn(column: ItemColumn, heading?: string | number): Phrase {
+  const [name, field] = [columnOptionName(column), itemColumns[column][0]];
+  const shown = typeof heading === "number" ? `column ${heading}` : heading;
+  const label =
+    heading === undefined
+      ? `Choose the ${field} column`
+      : heading === ""
+        ? `Read no ${field}`
+        : `Read ${shown} as the ${field}`;
+  const offered = { parameter: "column", value: `${name}=${heading ?? ""}`, label };
+  const flag = `--column ${name}=${JSON.stringify(heading ?? "HEADING")}`;
+  return remedy(flag, heading === undefined ? { ...offered, input: "heading" } : offered);
+}
+
+/** Like `useColumn`, for the column at this index. It is named by its number if its heading is not unique. */
+export function useColumnAt(column: ItemColumn, place: number, headings: readonly string[]): Phrase {
+  const heading = headings[place] ?? "";
+  return useColumn(column, findHeadingIndexes(heading, headings).length === 1 ? heading : place + 1);
+}
+
+/**
+ * Parses the values of `--column`, such as `price=Regular price`. On error it returns a message that begins with the
+ * word `column`.
+ */
+export function parseUserColumnMapping(texts: readonly string[]): UserColumnMapping | string {
+  const named = new Map<ItemColumn, string>();
+  for (const text of texts) {
+    const [, name = "", heading = ""] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
+    const column = findColumnByName(name);
+    if (column === undefined) {
+      const known = (Object.keys(itemColumns) as ItemColumn[]).map(columnOptionName).join(", ");
+      return `column must be NAME=HEADING, such as price="Regular price", where NAME is one of ${known}; got ${JSON.stringify(text.slice(0, 60))}`;
+    }
+    if (named.has(column)) return `column names the ${itemColumns[column][0]} twice; name it once`;
+    named.set(column, heading.trim());
+  }
+  return named;
+}
+
+/**
+ * Returns the indexes of the headings that equal `heading`. If there are none, it tries again, ignoring case and
+ * punctuation.
+ */
+export function findHeadingIndexes(heading: string, headings: readonly string[]): readonly number[] {
+  const where = (form: (text: string) => string): readonly number[] => {
+    const wanted = form(heading);
+    return wanted === "" ? [] : headings.flatMap((one, i) => (form(one) === wanted ? [i] : []));
+  };
+  const exact = where((text) => text);
+  return exact.length > 0 ? exact : where(normalizeHeading);
+}

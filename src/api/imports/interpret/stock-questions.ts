@@ -1,0 +1,179 @@
+/** The questions about what a file means for the stock. Each also says what the import does if it is not asked. */
+
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { sum } from "../../../market/money/allocation/line-shares.ts";
+import { readInteger } from "../cells/numbers.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { useJob } from "../findings/remedies.ts";
+import { dataRecords, visitRecords } from "../read/data-records.ts";
+import type { FoundTable } from "../read/found-table.ts";
+import { formatUnits, hiddenRowsQuestion, repairAdvice } from "../read/hidden-parts.ts";
+import { parseExportedCell } from "./columns/exported-item.ts";
+import { inferQuantityMeaning, readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
+import {
+  isLineAmountHeading,
+  isPriceHeading,
+  namesDocument,
+  saysCounted,
+  saysDelivered,
+  saysStock,
+} from "./columns/stock-headings.ts";
+import type { QuantityCandidate } from "./quantity-candidates.ts";
+import { candidatesMax } from "./quantity-candidates.ts";
+import type { TableHeader } from "./table-header.ts";
+import { isExport } from "./table-header.ts";
+
+type StockJob = "receive" | "count";
+
+/** Asks about hidden rows if they have a quantity in one of the columns that may be read. */
+export function hiddenUnitsQuestion(
+  job: Job,
+  table: FoundTable,
+  candidates: readonly QuantityCandidate[],
+): Finding | undefined {
+  if (candidates.every(({ hiddenUnits }) => hiddenUnits === undefined)) return undefined;
+  return hiddenRowsQuestion(job, table, candidates.length === 1 ? candidates[0] : undefined);
+}
+
+/** How an answer names a candidate: by its heading if that is unambiguous, and otherwise by its column's number. */
+export function candidateName({ places, heading }: QuantityCandidate, { headings }: TableHeader): string {
+  if (places.length > 1) return "@";
+  const isPlain = /^(?=.*\p{L})\P{C}{1,100}$/u.test(heading);
+  return isPlain && headings.indexOf(heading) === headings.lastIndexOf(heading)
+    ? heading
+    : String((places[0] ?? 0) + 1);
+}
+
+/** Whether the choice between the candidates may change the result. */
+export function areRivals(
+  job: StockJob,
+  { headings }: TableHeader,
+  candidates: readonly QuantityCandidate[],
+): boolean {
+  const meanings = new Set(candidates.map(({ heading }) => inferQuantityMeaning(heading, headings)));
+  return (
+    candidates.some((one) => !candidates[0]?.agreesWith.includes(one)) ||
+    (job === "count" && meanings.size > 1) ||
+    // Further columns were not compared.
+    candidates.length === candidatesMax
+  );
+}
+
+/** The warning assumes that the first candidate was read. */
+export function quantityQuestion(
+  job: StockJob,
+  header: TableHeader,
+  candidates: readonly QuantityCandidate[],
+): Finding {
+  const choices = candidates.map((one) => {
+    const name = candidateName(one, header);
+    const numbered = `${one.heading.slice(0, 100).replace(/\s+/g, " ")} (column ${name})`.trim();
+    const label = name === "@" ? "The locations' columns" : name === one.heading ? name : numbered;
+    return { answer: `quantity=${name}`, label, units: one.units };
+  });
+  const totals = choices.map(({ label, units }) => `${JSON.stringify(label)} has ${formatUnits(units)}`);
+  const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;
+  const unasked = phrase`This import ${job === "receive" ? "adds" : "sets the stock to"} ${read}; ${totals.slice(1).join("; ")}. ${repairAdvice[job]}`;
+  return finding.quantityColumn`Which column has the units that ${job === "receive" ? "arrived" : "were counted"}? ${totals.join("; ")}. If none has all the units, add a column that does.`
+    .at(header.line)
+    .with({ choices, unasked });
+}
+
+const jobs = {
+  edit: { file: "a list of items", action: "edit the items", effect: "edits the items" },
+  receive: { file: "a delivery", action: "add its units to the stock", effect: "adds to the stock" },
+  count: { file: "a count of the stock", action: "replace the stock", effect: "replaces the stock" },
+} as const;
+
+/** The heading of the lines' amounts, if the table has a quantity, a price and an amount, as an invoice does. */
+function invoiceAmountHeading(header: TableHeader): string | undefined {
+  const { headings } = header;
+  const quantity = headings[header.columns.get("quantity") ?? -1];
+  if (quantity === undefined || saysStock(quantity) || isExport(header)) return undefined;
+  const amount = headings.find((one) => one !== quantity && isLineAmountHeading(one));
+  return headings.some((one) => one !== amount && isPriceHeading(one)) ? amount : undefined;
+}
+
+/** Asks about a file that looks like another job. `read` are the headings of the quantity, or all headings in an edit. */
+export function otherJobQuestion(
+  job: keyof typeof jobs,
+  { header, sheet }: FoundTable<TableHeader>,
+  read: readonly string[],
+): Finding | undefined {
+  const byQuantity = {
+    receive: read.find(saysDelivered) ?? (job === "receive" ? undefined : invoiceAmountHeading(header)),
+    count: read.find(
+      (one) => saysCounted(one) || (job === "receive" && (saysStock(one) || isExport(header))),
+    ),
+    edit:
+      job === "count" && !header.columns.has("exported")
+        ? header.headings.find((one) => one === "as exported")
+        : undefined,
+  };
+  const titles = [...header.titles, sheet?.name ?? "", ...(job === "edit" ? [] : header.headings)];
+  const byTitle = {
+    receive: titles.find(namesDocument.receive),
+    count: titles.find(namesDocument.count),
+    edit: undefined,
+  };
+  // A fitting title does not excuse another job's quantity, nor the reverse.
+  const signs = [byQuantity, byTitle].find(
+    (some) => some[job] === undefined && Object.values(some).some((one) => one !== undefined),
+  );
+  const other = (["receive", "count", "edit"] as const).find((one) => signs?.[one] !== undefined);
+  if (other === undefined) return undefined;
+  const text = signs?.[other] ?? "";
+  const sign = phrase`The ${header.headings.includes(text) ? "column" : "title"} ${{ sign: [text] }} suggests ${jobs[other].file}`;
+  const advice = phrase`To ${jobs[other].action}, use ${useJob(other)}.`;
+  // Once a delivery has replaced the stock, receiving it would add its units to the wrong number.
+  const repair = job === "count" ? " If the stock was already replaced, restore it first." : "";
+  // An export's quantities are the units for sale, so a count would deduct the reserved units again.
+  const caution = other === "edit" ? " If so, first empty the quantities that you did not count." : "";
+  return finding.otherJob`${sign}. Do you want to ${jobs[job].action} anyway?${caution} ${advice}`.with({
+    line: header.line,
+    choices: [{ answer: `job=${job}`, label: `Yes, ${jobs[job].action}` }],
+    unasked: phrase`${sign}, but this import ${jobs[job].effect}. ${advice}${repair}`,
+  });
+}
+
+/**
+ * Asks which column of Bazaar's export has the count. Its `quantity` leaves out the committed units, so staff may have
+ * typed the count under `on hand read-only`, or confirmed it there by changing nothing.
+ */
+export async function editedOnHandQuestion(
+  { bytes, encoding, header }: FoundTable<TableHeader>,
+  read: QuantityCandidate,
+): Promise<Finding | undefined> {
+  const { headings, columns, stores } = header;
+  const [committed = -1, onHand = -1] = readOnlyStockHeadings.map((one) => headings.indexOf(one));
+  if (onHand < 0 || read.places.includes(onHand)) return undefined;
+  const locations = read.places.map((i) => stores.find(({ place }) => place === i)?.name ?? defaultLocation);
+  let line: number | undefined;
+  await visitRecords(dataRecords(bytes, encoding, header), (record) => {
+    const units = (place: number): number | undefined => readInteger(record.cells[place] ?? "");
+    const exported = parseExportedCell(record.cells[columns.get("exported") ?? -1] ?? "");
+    const before = locations.map(
+      (location, i) => exported?.stockAt(location).quantity ?? units(read.places[i] ?? -1) ?? 0,
+    );
+    const isUnedited = read.places.every((place, i) => (units(place) ?? 0) === before[i]);
+    const expected = sum(before) + (isUnedited ? 0 : (units(committed) ?? 0));
+    if ((units(onHand) ?? expected) !== expected) line ??= record.line;
+  });
+  if (line === undefined) return undefined;
+  const heading = headings[onHand] ?? "";
+  const choices = [
+    { answer: `quantity=${candidateName(read, header)}`, label: "The quantities are the count" },
+  ];
+  // That column sums up all locations, so it is a count only if there is one.
+  if (stores.length === 0)
+    choices.unshift({ answer: `quantity=${heading}`, label: `${heading} is the count` });
+  const differs = phrase`The column ${{ heading }} differs from the quantities, which leave out held and committed units.`;
+  return finding.editedOnHand`${differs} Which has the units that were counted? If neither does, fill in a count sheet.`.with(
+    {
+      line,
+      choices,
+      unasked: phrase`${differs} This import ignores that column. ${repairAdvice.count}`,
+    },
+  );
+}

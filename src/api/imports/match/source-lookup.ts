@@ -1,0 +1,133 @@
+/**
+ * Looks up the existing items that a batch of imported rows may refer to. It also reads each item's source: the handle
+ * and variant id that the item has in the shop system from which it was imported.
+ */
+
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { exceedsNameLength, foldName } from "../../../market/values/names.ts";
+import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
+import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { sourceKey } from "../interpret/file-sources.ts";
+import { hasOptionsOf, productNameOf } from "./item-likeness.ts";
+import type { MarketLookup } from "./market-lookup.ts";
+
+/** The items that the rows may refer to, indexed by each of their identifiers. */
+export class CandidateItemIndex {
+  readonly #itemsById = new Map<number, ItemRow>();
+  readonly #itemsByName = new Map<string, ItemRow>();
+  readonly #itemsBySku = new Map<string, ItemRow>();
+
+  constructor(items: readonly ItemRow[]) {
+    for (const item of items) {
+      this.#itemsById.set(item.id, item);
+      this.#itemsByName.set(foldName(item.name), item);
+      if (item.sku !== undefined) this.#itemsBySku.set(item.sku, item);
+    }
+  }
+
+  withId(id: number): ItemRow | undefined {
+    return this.#itemsById.get(id);
+  }
+
+  /** Finds an item by name, with the same matching rules as the market. */
+  withName(name: string): ItemRow | undefined {
+    return this.#itemsByName.get(foldName(name)) ?? this.#itemsByName.get(foldName(comparableText(name)));
+  }
+
+  withSku(sku: string): ItemRow | undefined {
+    return this.#itemsBySku.get(sku);
+  }
+}
+
+export interface CandidateItems {
+  readonly items: CandidateItemIndex;
+  readonly sources: ReadonlyMap<number, ItemSource | undefined>;
+  /** The items, keyed by their identity in the shop platform from which they were imported (see `sourceKey`). */
+  readonly bySource: ReadonlyMap<string, ItemRow>;
+  readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  readonly byVariant: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  /** Maps a product's normalised name (`nameKey`) to some of its variants, not necessarily all. */
+  readonly byProduct: ReadonlyMap<string, readonly ItemRow[]>;
+}
+
+const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
+  [...new Set(values)].filter((value) => value !== undefined);
+
+/** Finds every existing item that one of the imported `rows` may refer to. */
+export async function lookUpCandidates(
+  rows: readonly ItemFileRow[],
+  market: MarketLookup,
+): Promise<CandidateItems> {
+  const variants = distinct(rows.map(({ source }) => source?.id?.variant));
+  const products = distinct(rows.flatMap(({ variant }) => [variant?.plain.product, variant?.coded.product]));
+  const relatives =
+    (variants.length + products.length > 0 && (await market.relatives?.({ variants, products }))) || [];
+  const identities = rows.flatMap(({ source, variant }) => source ?? variant ?? []);
+  const handles = distinct([
+    ...identities.map(({ stored }) => stored.handle),
+    ...rows.flatMap(({ source }) => source?.former.map(({ handle }) => handle)),
+    ...relatives.map(({ source }) => source?.handle),
+  ]);
+  const names = [
+    ...rows.flatMap((row) => [row, row.coded]),
+    ...identities.flatMap(({ plain, coded }) => [plain, coded]),
+  ];
+  const ask = (handles.length > 0 && market.sources) || (async () => []);
+  const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
+
+  const sources = new Map([...relatives, ...related].map(({ item, source }) => [item, source]));
+  const labels = rows
+    .flatMap((row) => row.labels?.map(({ text }) => text))
+    .filter((text) => text && !exceedsNameLength(text));
+  const matching = await market.items({
+    ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
+    names: distinct([
+      ...labels,
+      ...names.map((one) => one?.name),
+      ...rows.flatMap(({ baseName, otherName, variant }) => [baseName, otherName, variant?.name]),
+    ]),
+    skus: distinct([
+      ...labels,
+      ...rows.flatMap(({ sku, formerSku }) => [sku, formerSku, ...scientificNotationCodes(sku ?? "")]),
+    ]),
+  });
+
+  matching.push(...(await lookUpRivalVariants(rows, new CandidateItemIndex(matching), market)));
+  // Remove duplicates: a large look-up is split into several requests, and two of them may return the same item.
+  const items = [...new Map(matching.map((item) => [item.id, item])).values()];
+  const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
+  const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });
+
+  for (const { item, source } of others) sources.set(item, source);
+  const bySource = new Map<string, ItemRow>();
+  for (const item of items) {
+    const source = sources.get(item.id);
+    if (source !== undefined) bySource.set(sourceKey(source), item);
+  }
+  return {
+    bySource,
+    items: new CandidateItemIndex(items),
+    sources,
+    byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),
+    byVariant: Map.groupBy(items, ({ id }) => sources.get(id)?.variant),
+    byProduct: Map.groupBy(items, ({ links }) => nameKey(links?.product?.name ?? "")),
+  };
+}
+
+/** Finds the other variants of each item whose sku is in a row with options that the item does not have. */
+async function lookUpRivalVariants(
+  rows: readonly ItemFileRow[],
+  found: CandidateItemIndex,
+  market: MarketLookup,
+): Promise<readonly ItemRow[]> {
+  const products = distinct(
+    rows.map((row) => {
+      const item = found.withSku(row.sku ?? "");
+      return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
+    }),
+  );
+  const relatives = products.length > 0 && (await market.relatives?.({ variants: [], products }));
+  return relatives ? await market.items({ ids: relatives.map(({ item }) => item), names: [], skus: [] }) : [];
+}

@@ -1,0 +1,406 @@
+/** Plans an import by comparing the file with the market's items, batch by batch. */
+
+import { setImmediate } from "node:timers/promises";
+import type { SimilarRowMode } from "../../../features/imports/operation.ts";
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import type { ItemId } from "../../../lib/units.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { foldName } from "../../../market/values/names.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import { FindingList } from "../findings/finding-list.ts";
+import { isEditWithCount } from "../findings/job.ts";
+import { importLimits } from "../findings/limits.ts";
+import { useJob } from "../findings/remedies.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
+import { useColumn } from "../interpret/columns/user-column-mapping.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import type { TitleCorrections } from "../match/corrected-titles.ts";
+import { TitleCorrectionDetector } from "../match/corrected-titles.ts";
+import { binsAdvice, ImportLocations } from "../match/import-locations.ts";
+import { itemConflictQuestion } from "../match/item-conflicts.ts";
+import type { MarketLookup } from "../match/market-lookup.ts";
+import type { CandidateItems } from "../match/source-lookup.ts";
+import { lookUpCandidates } from "../match/source-lookup.ts";
+import { yieldPoint } from "../read/data-records.ts";
+import type { PlannedRow } from "./change-writer.ts";
+import { ChangeWriter } from "./change-writer.ts";
+import { countSurplusQuestion } from "./count-surplus.ts";
+import { CountTally, hasCount } from "./count-tally.ts";
+import { DeliveryTally } from "./delivery-tally.ts";
+import type { ComparisonOptions, ItemDifference, RowComparison } from "./item-comparison.ts";
+import {
+  compareMatchedRow,
+  ignoredOptionColumnsWarning,
+  scientificNotationSkuWarning,
+  skippedRow,
+} from "./item-comparison.ts";
+import type { ListedChange } from "./listed-change.ts";
+import { ChangePreview, toListedChange } from "./listed-change.ts";
+import { RenamedLocationDetector } from "./renamed-locations.ts";
+import { RowComparer } from "./row-comparer.ts";
+import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
+import type { RowSurvey } from "./stock-warnings.ts";
+import { fileWarnings } from "./stock-warnings.ts";
+
+export interface PlanOptions
+  extends Pick<ComparisonOptions, "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "recognized"> {
+  /** The most items that the market can have. */
+  readonly itemsMax: number;
+  readonly similar?: SimilarRowMode;
+  readonly requiresLocation?: boolean;
+  /** Adds up the rows of a delivery or count. Matched rows go to it, and only its changes of stock are written. */
+  readonly tally?: DeliveryTally | CountTally | undefined;
+}
+
+/**
+ * Chooses how many rows to compare in the next batch. Each batch reads all variants of every product that it mentions.
+ * To avoid reading a large product again and again, a batch has at least as many rows as the largest product has
+ * variants.
+ */
+function nextBatchSize({ byProduct }: CandidateItems): number {
+  let rows: number = importLimits.rowsPerComparison;
+  for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
+  return rows;
+}
+
+/** `isStock`: whether the repeated row has units of an existing item. No advice may lose a row's units. */
+function repeatedRowAdvice({ possibleOptions }: ItemFile, isStock: boolean): Phrase {
+  const store = possibleOptions.find((heading) => /store|shop|warehouse|branch/i.test(heading));
+  const byStore = store
+    ? phrase`If they count different locations, use ${useColumn("location", store)}. `
+    : "";
+  const advice = isStock
+    ? phrase`For a count, use ${useJob("count")}. For a delivery, use ${useJob("receive")}.`
+    : "If they are different goods, give them different names and skus.";
+  return phrase`${byStore}${advice} Otherwise merge them into one row, with all of the item's units.`;
+}
+
+const withoutUnits = skippedRow("it has no units");
+const withoutCount = finding.skippedRow`The row is skipped, because it has no count.`;
+const onlyOwnStock = finding.stockMeaning`Only the bundle's own stock rises, and not that of the items that it uses.`;
+
+export class ImportPlan {
+  /** The numbers of rows by outcome. The reply's schema describes them. */
+  readonly totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
+  /** The rows that were skipped because they match no item: how many, and the first of them. */
+  readonly unknown = { count: 0, rows: [] as Pick<ItemFileRow, "line" | "name" | "sku">[] };
+  /** The first lines that match no item, whether they are refused, skipped or added. */
+  readonly unmatchedLines = new Set<number>();
+  /** The file's locations that may be other ones under a new name. */
+  doubtfulLocations: readonly string[] = [];
+  readonly changes: ListedChange[] = [];
+  readonly preview = new ChangePreview();
+  readonly findings: FindingList;
+  readonly writer: ChangeWriter;
+  readonly #file: ItemFile;
+  readonly #options: ComparisonOptions & PlanOptions;
+  readonly #market: MarketLookup;
+  readonly #locations: ImportLocations;
+  readonly #comparer: RowComparer;
+  readonly #renamedLocations: RenamedLocationDetector;
+  readonly #correctedTitles: TitleCorrectionDetector;
+  readonly #survey: RowSurvey = { hasQuantities: false, hasForeignRows: false, addedWithoutQuantity: 0 };
+  readonly #surpluses: Finding[] = [];
+  readonly #newPrices: { readonly name: string; readonly from: number; readonly to: number }[] = [];
+  /** The line that mentions each item, keyed by the item's id, new name or new sku. Used to detect duplicates. */
+  readonly #linesByItem = new Map<ItemId | string, number>();
+  #rowsPerComparison: number = importLimits.rowsPerComparison;
+
+  constructor(file: ItemFile, options: PlanOptions, market: MarketLookup, locations = new ImportLocations()) {
+    const { shop, columns, hasMereIds, mayHaveTotals, meaningAt } = file;
+    const namesInFile = new Map(file.stores.map(({ name }) => [locations.find(name)?.name, name]));
+    this.#options = {
+      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals },
+      requiresLocation: options.requiresLocation === true && file.stores.length === 0,
+      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}`,
+      aside: locations.notForSaleNames,
+      meaningAt: (location) => meaningAt(namesInFile.get(location) ?? location),
+      ...(shop && { shopFile: shop.isInventory ? "inventory" : "catalog" }),
+      listsAllStores: shop?.listsAllStores === true,
+    };
+    this.#file = file;
+    this.#market = market;
+    this.#locations = locations;
+    this.findings = new FindingList(options.job);
+    this.writer = new ChangeWriter(market, locations, this.findings);
+    this.#comparer = new RowComparer(file, this.#options, this.findings, market);
+    this.#renamedLocations = new RenamedLocationDetector(file, locations.added);
+    this.#correctedTitles = new TitleCorrectionDetector(shop?.hasNoIds === true, options.similar);
+  }
+
+  /** Compares every row with the market's items, and fills in this plan. */
+  async compare(): Promise<void> {
+    const { findings } = this;
+    const { job, tally } = this.#options;
+    for (const store of this.#file.stores) {
+      const location = this.#locations.findOrAdd(store);
+      if (location instanceof Finding) findings.add(location);
+    }
+    const isRead = findings.problemCount === 0 && (await this.#compareAllRows());
+    if (isRead) await this.#completePlan();
+    this.doubtfulLocations = [...this.#locations.unknownNames, ...this.doubtfulLocations];
+    const outcome = { changed: this.totals.changed, isRefused: findings.problemCount > 0 };
+    findings.addUrgent([
+      ...(tally instanceof CountTally
+        ? [finding.stockMeaning`A count replaces all of an item's bins at that location.`]
+        : []),
+      ...(isRead && !this.#isRepeatedDelivery ? this.#fileQuestions() : []),
+      ...fileWarnings(this.#file, job, this.#survey, outcome),
+      ...this.#file.notes.warnings(),
+    ]);
+  }
+
+  /** Set if seemingly new rows are existing items with corrected titles. The file must then be compared again. */
+  get corrections(): TitleCorrections | undefined {
+    const { corrections } = this.#correctedTitles;
+    return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
+  }
+
+  get #isRepeatedDelivery(): boolean {
+    return this.#options.tally instanceof DeliveryTally && this.#options.tally.earlier !== undefined;
+  }
+
+  /** Returns false if it has stopped early, because the file adds too many items. */
+  async #compareAllRows(): Promise<boolean> {
+    const { tally, itemsMax } = this.#options;
+    const batch: ItemFileRow[] = [];
+    let read = 0;
+    for (const row of this.#file.rows()) {
+      // Count invalid rows too, or a file with only invalid rows would block the event loop.
+      if (++read % importLimits.rowsPerComparison === 0 || row === yieldPoint) await setImmediate();
+      if (row === yieldPoint) continue;
+      if (row instanceof Finding) this.findings.add(row);
+      else if ("isSkipped" in row) this.totals.skipped++;
+      else if (tally?.list(row) === false && !row.invalid) this.#recordOutcome(row, withoutUnits);
+      // A repeated delivery is not matched again, because its items may have been renamed since.
+      else if (!this.#isRepeatedDelivery) batch.push(row);
+      if (batch.length < this.#rowsPerComparison) continue;
+      await this.#compareBatch(batch.splice(0));
+      if (this.totals.added <= itemsMax) continue;
+      this.findings.add(
+        finding.tooLarge`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
+      );
+      return false;
+    }
+    await this.#compareBatch(batch);
+    const deferred = [...this.#comparer.sourceMatcher.takeDeferred()];
+    while (deferred.length > 0) await this.#compareBatch(deferred.splice(0, importLimits.rowsPerComparison));
+    return true;
+  }
+
+  /** Runs the checks that need all rows, and writes the remaining changes. */
+  async #completePlan(): Promise<void> {
+    const { findings } = this;
+    const { tally } = this.#options;
+    for (const { row, item, source } of this.#comparer.sourceMatcher.editsOfOmittedVariants())
+      this.#postpone(this.#recordOutcome(row, compareMatchedRow(row, item, this.#options), source));
+    const isInFile = (id: number): boolean => this.#linesByItem.has(id as ItemId);
+    for (const [id, problem] of this.#comparer.possibleDuplicates) if (!isInFile(id)) findings.add(problem);
+    if (findings.problemCount === 0)
+      findings.addUrgent(await this.#correctedTitles.check(isInFile, this.#market));
+    findings.add(itemConflictQuestion(this.#comparer.itemConflicts));
+    // A count would report the rows of a wrong variant as repetitions, so these questions come first.
+    findings.addUrgent(this.#comparer.rowQuestions.questions());
+    // An item's total is known only if all rows were matched.
+    if (tally instanceof CountTally && findings.problemCount === 0) await this.#planCount(tally);
+    this.#reportDoubleCounts();
+    if (tally instanceof DeliveryTally && tally.earlier === undefined) this.#planDelivery(tally);
+    await this.writer.finish();
+  }
+
+  #reportDoubleCounts(): void {
+    const [names, questions] = this.#renamedLocations.doubts((at) => this.#locations.isAnswered(at));
+    this.doubtfulLocations = names;
+    const added = this.#locations.added.find(({ name }) => names.includes(name));
+    if (added && isEditWithCount(this.#options.job) && !this.#file.shop && this.#file.columns.has("location"))
+      questions.unshift(
+        finding.renamedLocation`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`,
+      );
+    this.findings.addUrgent(questions);
+    for (const surplus of this.#surpluses) this.findings.add(surplus);
+  }
+
+  /** The questions about the whole file. The one about its job also says which selling prices change. */
+  #fileQuestions(): Finding[] {
+    return this.#file.questions().flatMap((question) => {
+      if (question.code !== "other-job") return question;
+      // A file of only new items can be neither a delivery nor a count.
+      if (this.totals.changed + this.totals.unchanged === 0) return [];
+      const { 0: first, length } = this.#newPrices;
+      if (first === undefined) return question;
+      const { decimals } = this.#options;
+      const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
+      const prices = phrase` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
+      const { words, details } = question;
+      return finding.otherJob`${words}${prices}`.with({
+        ...details,
+        unasked: phrase`${details.unasked}${prices}`,
+      });
+    });
+  }
+
+  async #planCount(count: CountTally): Promise<void> {
+    let read = 0;
+    for (const counted of count.changes(this.#options)) {
+      if (++read % importLimits.variantsPerTurn === 0) await setImmediate();
+      if (counted === undefined || counted instanceof Finding) this.findings.add(counted);
+      else {
+        const { row, change } = counted;
+        if ("note" in change) this.#file.notes.add(row.line, change.note);
+        this.#postpone(this.#recordChange(row, change));
+      }
+    }
+  }
+
+  #planDelivery(delivery: DeliveryTally): void {
+    for (const planned of delivery.changes()) {
+      this.totals.changed++;
+      this.#listChange(planned.line, planned.change);
+      this.#postpone(planned);
+    }
+    if (this.totals.changed + this.findings.problemCount === 0)
+      this.findings.add(
+        finding.unknownItem`The delivery has no units of a known item. Check its skus and quantities.`,
+      );
+  }
+
+  #postpone(planned: PlannedRow | undefined): void {
+    if (planned !== undefined) this.writer.postponed.push(planned);
+  }
+
+  #listChange(line: number, change: ItemDifference): void {
+    if (this.changes.length < importLimits.listed) this.changes.push(toListedChange(line, change));
+    this.preview.add(line, change);
+  }
+
+  async #compareBatch(given: readonly ItemFileRow[]): Promise<void> {
+    const rows = given.flatMap((row) => {
+      const resolved = this.#locations.resolveRow(row, this.#file, isEditWithCount(this.#options.job));
+      return resolved instanceof Finding ? (this.findings.add(resolved.at(row.line)) ?? []) : resolved;
+    });
+    if (rows.length === 0) return await this.writer.write([]);
+    const found = await lookUpCandidates(rows, this.#market);
+    this.#rowsPerComparison = nextBatchSize(found);
+    const changes: PlannedRow[] = [];
+    for (const [i, row] of rows.entries()) {
+      const perTurn = row.variant ? importLimits.variantsPerTurn : importLimits.rowsPerComparison;
+      if ((i + 1) % perTurn === 0) await setImmediate();
+      const outcome = this.#checkRow(row, found) ?? this.#comparer.compare(row, found);
+      if (outcome instanceof Finding) this.findings.add(outcome.at(row.line));
+      else {
+        const planned = outcome && this.#recordOutcome(row, outcome.compared, outcome.source);
+        if (planned !== undefined) changes.push(planned);
+      }
+    }
+    await this.writer.write(changes);
+  }
+
+  /** Surveys a row before it is matched. Refuses an exported row in which a location's heading may have been renamed. */
+  #checkRow(row: ItemFileRow, found: CandidateItems): Finding | undefined {
+    const isOwn = row.exported?.isFrom(this.#options.market);
+    this.#survey.hasQuantities ||= hasCount(row);
+    this.#survey.hasForeignRows ||= isOwn === false;
+    this.findings.add(scientificNotationSkuWarning(row, found.items)?.at(row.line));
+    const [added] = this.#locations.added;
+    if (!isOwn || !added || !row.exported?.hadUnitsBesides(rowQuantities(row).map((at) => at.location)))
+      return undefined;
+    return finding.invalidLocation`The file adds the location ${{ location: added.name }}, and omits the quantity of a location that was exported, so units may count twice. If you renamed a location's heading, restore it: locations cannot be renamed. To move units, edit the columns of both locations.`;
+  }
+
+  /** Records a row's outcome in the plan's totals and findings. Returns the change to write, if there is one. */
+  #recordOutcome(row: ItemFileRow, compared: RowComparison, source?: ItemSource): PlannedRow | undefined {
+    const { line, name, sku, invalid } = row;
+    const { tally } = this.#options;
+    const outcome = compared instanceof Finding ? compared.code : compared.kind;
+    const isUnmatched = outcome === "unknown" || outcome === "unknown-item" || outcome === "added";
+    if (isUnmatched && this.unmatchedLines.size < importLimits.rowsPerComparison)
+      this.unmatchedLines.add(line);
+    if (invalid && outcome !== "unknown") return this.findings.add(invalid);
+    if (tally instanceof CountTally && !invalid && !hasCount(row)) {
+      if ("edit" in compared) tally.receive(row, compared.item);
+      this.#file.notes.add(line, withoutCount);
+      return void this.totals.skipped++;
+    }
+    if (compared instanceof Finding) return this.findings.add(compared.at(line));
+    if ("note" in compared) this.#file.notes.add(line, compared.note);
+    if (compared.kind === "unknown" && ++this.unknown.count <= importLimits.listedUnknown)
+      this.unknown.rows.push({ line, ...(name && { name }), ...(sku && { sku }) });
+    if (compared.kind === "skipped" || compared.kind === "unknown") return void this.totals.skipped++;
+    if (tally === undefined || compared.kind === "added") return this.#recordChange(row, compared, source);
+    const problem = tally.receive(row, compared.item);
+    this.#comparer.rowQuestions.checkUnit(row, compared.item);
+    this.findings.add(compared.warning?.at(line));
+    if (!problem && tally instanceof DeliveryTally && compared.item.links?.uses)
+      this.#file.notes.add(line, onlyOwnStock);
+    return this.findings.add(problem?.at(line));
+  }
+
+  /** Like `#recordOutcome`, for a row that must be the only one of its item. */
+  #recordChange(row: ItemFileRow, compared: ItemDifference, source?: ItemSource): PlannedRow | undefined {
+    const { line } = row;
+    const earlier = this.#findDuplicateLine(line, compared);
+    if (earlier !== undefined) {
+      const advice = repeatedRowAdvice(
+        this.#file,
+        compared.kind !== "added" && rowQuantities(row).length > 0,
+      );
+      return this.findings.add(
+        finding.repeatedItem`Line ${{ earlier }} is about the same item. ${advice}`.at(line),
+      );
+    }
+    const uncounted = compared.kind !== "added" && this.#locations.aliasProblem(compared.item);
+    if (uncounted) return this.findings.add(uncounted.at(line));
+    this.totals[compared.kind]++;
+    if (compared.kind === "added") {
+      if (rowQuantities(row).length === 0 && !compared.item.hasNoStock) this.#survey.addedWithoutQuantity++;
+      const { name: product, options = [] } = compared.links.product ?? {};
+      this.#correctedTitles.recordNewRow({
+        ...row,
+        name: compared.item.name,
+        ...(product && { product, options }),
+      });
+    } else this.#checkEdit(row, compared);
+    this.findings.add(unshippedOrdersWarning(compared)?.at(line));
+    for (const note of rowSaleWarnings(compared)) this.#file.notes.add(line, note);
+    if (compared.kind === "unchanged") return source && { line, source, change: compared };
+    this.#listChange(line, compared);
+    const product = compared.links.product && this.writer.links.joinProduct(compared.links.product);
+    if (product instanceof Finding) return this.findings.add(product.at(line));
+    return {
+      line,
+      source,
+      change: product ? { ...compared, links: { ...compared.links, product } } : compared,
+    };
+  }
+
+  /** Shows the row of an existing item to the checks that look for units counted twice, or for a wrong match. */
+  #checkEdit(row: ItemFileRow, compared: Exclude<ItemDifference, { kind: "added" }>): void {
+    const { item, edit } = compared;
+    this.#correctedTitles.recordMatchedRow(row, item);
+    this.#renamedLocations.recordItem(row, item, edit);
+    const hasLocation = this.#file.stores.length > 0 || this.#locations.isAnswered(defaultLocation);
+    const surplus = this.#options.job.kind === "count" && countSurplusQuestion(row, item, edit, hasLocation);
+    // Only the first are listed, so one finding stands in for all that are merely counted.
+    if (surplus) this.#surpluses.push(this.#surpluses[importLimits.listed] ?? surplus.at(row.line));
+    const unread = ignoredOptionColumnsWarning(row, compared, this.#file.possibleOptions);
+    if (unread !== undefined) this.#file.notes.add(row.line, unread);
+    this.findings.add(compared.warning?.at(row.line));
+    if (edit.priceMinor !== undefined)
+      this.#newPrices.push({ name: item.name, from: item.priceMinor, to: edit.priceMinor });
+    if (compared.keptStock) this.totals.keptStocks++;
+  }
+
+  /** Returns an earlier line that edits the same item, or that assigns the same name or sku. */
+  #findDuplicateLine(line: number, change: ItemDifference): number | undefined {
+    const keys: (ItemId | string)[] = change.kind === "added" ? [] : [change.item.id];
+    const { name, sku } = change.kind === "added" ? change.item : (change.edit.texts ?? {});
+    if (name !== undefined) keys.push(`name ${foldName(name)}`);
+    if (sku !== undefined) keys.push(`sku ${sku}`);
+    const earlier = keys.map((key) => this.#linesByItem.get(key)).find((found) => found !== undefined);
+    for (const key of keys) this.#linesByItem.set(key, line);
+    return earlier;
+  }
+}

@@ -1,0 +1,330 @@
+/**
+ * Compares one row of an imported file with the market's items, and decides whether the row adds an item, changes one,
+ * changes nothing, or is invalid. An ambiguous row is refused with a question for the user.
+ */
+
+import type { ImportRow } from "../../../features/imports/import-rows.ts";
+import type { ItemDefinition } from "../../../market/definition/definition.ts";
+import type { ItemTerms } from "../../../market/items/item-terms.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import {
+  nameProblem,
+  newNameProblem,
+  newTextProblem,
+  skuProblem,
+  textProblem,
+} from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import {
+  isCorruptedCode,
+  isDateConvertedFrom,
+  mayBeConvertedFrom,
+  scientificNotationCodes,
+} from "../cells/spoiled-codes.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import { isStockJob } from "../findings/job.ts";
+import { byInterface, skipUnknown } from "../findings/remedies.ts";
+import { comparableText, type TextField } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { useColumn } from "../interpret/columns/user-column-mapping.ts";
+import { appendCodeToName } from "../interpret/item-names.ts";
+import type { TitleCorrections } from "../match/corrected-titles.ts";
+import { formerSkuQuestion, isSameName } from "../match/item-likeness.ts";
+import type { CandidateItemIndex } from "../match/source-lookup.ts";
+import { changedTerms, saleDatesProblem } from "./item-terms.ts";
+import { changedLinks, type LinksChange } from "./link-comparison.ts";
+import { compareStocks, newStockProblem, type StockOptions } from "./stock-comparison.ts";
+
+export interface ComparisonOptions extends StockOptions {
+  /** The id that marks this market's own exported files. */
+  readonly market: string;
+  /** Number of decimal places in the market's prices. */
+  readonly decimals: number;
+  /** The columns that the file has. */
+  readonly columns: ReadonlySet<string>;
+  /** Whether the file's sku column really holds product ids, which another system may have given to different items. */
+  readonly hasMereIds?: boolean;
+  /** For a shop system's export: whether it describes the items (`catalog`), or has only their stock (`inventory`). */
+  readonly shopFile?: "catalog" | "inventory";
+  /** Whether a row that matches no item is skipped, instead of adding one. */
+  readonly skipUnknown?: boolean;
+  /** The rows that an earlier pass has recognized as variants with a corrected title. */
+  readonly recognized?: TitleCorrections["items"];
+}
+
+type ItemEdit = Omit<
+  Extract<ImportRow, { kind: "edit-item" }>,
+  "kind" | "item" | "supplied" | keyof LinksChange
+>;
+
+export type RowComparison =
+  | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange }
+  | {
+      readonly kind: "changed" | "unchanged";
+      readonly item: ItemRow;
+      readonly edit: ItemEdit;
+      readonly links: LinksChange;
+      /** Whether the file's quantity differs from the stock but was ignored, because it may be outdated. */
+      readonly keptStock: boolean;
+      /** A warning for the user, as a complete sentence. */
+      readonly warning?: Finding;
+      /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
+      readonly note?: Finding;
+    }
+  | { readonly kind: "skipped"; readonly note: Finding }
+  | { readonly kind: "unknown" }
+  | Finding;
+
+/** The result of comparing a row that describes an item. */
+export type ItemDifference = Extract<RowComparison, { readonly links: LinksChange }>;
+
+export const skippedRow = (reason: string): RowComparison => ({
+  kind: "skipped",
+  note: finding.skippedRow`The row is skipped, because ${reason}.`,
+});
+
+export function compareRow(
+  row: ItemFileRow,
+  found: CandidateItemIndex,
+  options: ComparisonOptions,
+): RowComparison {
+  const { name, sku } = row;
+  const { exported, ...foreign } = row;
+  const bySku = sku === undefined || isCorruptedCode(sku) ? undefined : found.withSku(sku);
+  // If an earlier import appended the sku to the item's name to make it unique, the item keeps that name.
+  const isCoded =
+    !exported && bySku?.name.endsWith(")") && isSameName(bySku.name, appendCodeToName(name ?? "", sku ?? ""));
+  const byName = name === undefined ? undefined : isCoded ? bySku : found.withName(name);
+  const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
+  const known = before ?? bySku ?? byName;
+  const wrong = saleDatesProblem(row, known?.terms);
+  if (wrong !== undefined && (known || !options.skipUnknown)) return wrong;
+  if (exported !== undefined && before !== undefined) {
+    const isExported =
+      byName === before ||
+      exported.had("name", before.name) ||
+      (before.sku !== undefined && exported.had("sku", before.sku));
+    if (!isExported)
+      return finding.outdatedExport`${{ name: name ?? sku ?? "" }} was renamed since this file was exported. Export the items again, and edit the new file.`;
+    if (bySku !== undefined && bySku !== before) return skuTakenProblem(bySku);
+    if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
+      return finding.skuConflict`There is another item ${{ item: byName.name }} already. Choose another name.`;
+    return compareItem(row, before, options);
+  }
+  if (bySku !== undefined && byName !== undefined && bySku !== byName) return skuTakenProblem(bySku);
+  const item = bySku ?? byName;
+  const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
+  if (byId !== undefined) return formerSkuQuestion(byId);
+  if (item === undefined) return planNewItem(foreign, options);
+  const compared = compareItem(foreign, item, options);
+  if (
+    name === undefined ||
+    item === byName ||
+    !isEdited("name", name.toUpperCase(), item.name.toUpperCase(), foreign)
+  )
+    return compared;
+  const difference = phrase`${{ sku: sku ?? "" }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
+  if (options.hasMereIds)
+    return finding.skuConflict`The id ${difference} If the id column contains your skus, confirm that with ${useColumn("sku")}. Otherwise add ${useColumn("sku", "")} to match items by name.`;
+  return "edit" in compared
+    ? {
+        ...compared,
+        warning: finding.uncertainMatch`The sku ${difference} The row is applied to that item, which keeps its name.`,
+      }
+    : compared;
+}
+
+/** Compares a row with the item that it was matched to. A row without a match adds an item. */
+export function compareMatchedRow(
+  row: ItemFileRow,
+  item: ItemRow | undefined,
+  options: ComparisonOptions,
+): RowComparison {
+  const wrong = saleDatesProblem(row, item?.terms);
+  if (wrong !== undefined && (item || !options.skipUnknown)) return wrong;
+  return item === undefined ? planNewItem(row, options) : compareItem(row, item, options);
+}
+
+/** Warns if the sku may be a known sku that a spreadsheet read as scientific notation. */
+export function scientificNotationSkuWarning(
+  { sku = "" }: ItemFileRow,
+  found: CandidateItemIndex,
+): Finding | undefined {
+  const [item] = scientificNotationCodes(sku).flatMap((code) => found.withSku(code) ?? []);
+  return (
+    item &&
+    finding.uncertainMatch`A spreadsheet may have turned the sku ${{ sku: item.sku ?? "" }} into the number ${{ otherSku: sku }}. The item ${{ item: item.name }} keeps its sku. If so, format the column as text, and enter the codes again.`
+  );
+}
+
+/**
+ * Warns that a row may have matched the wrong variant. That can happen if it matched by name alone, and the import
+ * ignores columns (`unread`) that may distinguish variants. Only a row that changes the price or stock gets the
+ * warning.
+ */
+export function ignoredOptionColumnsWarning(
+  { sku }: ItemFileRow,
+  { item, edit }: { readonly item: ItemRow; readonly edit: ItemEdit },
+  unread: readonly string[],
+): Finding | undefined {
+  if (
+    unread.length === 0 ||
+    (sku && item.sku) ||
+    (edit.priceMinor ?? edit.delta ?? edit.stocks) === undefined
+  )
+    return undefined;
+  return finding.uncertainMatch`The row changes the item with the same name, and its cells under ${{ unread }} are ignored. If such a column tells variants apart, name it "Variant". You can also use ${useColumn("options")}.`;
+}
+
+const skuTakenProblem = ({ sku = "", name }: ItemRow): Finding =>
+  finding.skuConflict`The sku ${{ sku }} belongs to ${{ name }}, but the row is about another item. Correct one of them.`;
+
+function planNewItem(row: ItemFileRow, options: ComparisonOptions): RowComparison {
+  const { columns, shopFile, job } = options;
+  const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
+  if (sku !== undefined && isCorruptedCode(sku)) return corruptedSkuProblem(sku);
+  if (options.skipUnknown) return { kind: "unknown" };
+  const orSkip = phrase`To skip such rows, say ${skipUnknown}.`;
+  if (isStockJob(job) || job.kind === "receive")
+    return finding.unknownItem`There is no item ${sku === undefined ? { name: name ?? "" } : phrase`with the sku ${{ sku }}`}, and a ${job.kind === "receive" ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0. ${orSkip}`;
+  if (shopFile === "inventory")
+    return finding.unknownItem`There is no item ${name === undefined ? phrase`with the sku ${{ sku: sku ?? "" }}` : { name }}, and this file lists only stock levels, so it cannot add items. Import the shop's products first. ${orSkip}`;
+  if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
+    return skippedRow("it has no price");
+  const needs = (column: "name" | "price", isFound: boolean): Phrase =>
+    phrase`the row cannot add it without a ${column}.${isFound ? ` Fill in the ${column}.` : phrase` If the file has a column of ${column}s, select it with ${useColumn(column)}.`} ${orSkip}`;
+  if (name === undefined)
+    return finding.unknownItem`There is no item with the sku ${{ sku: sku ?? "" }}, and ${needs("name", columns.has("name"))}`;
+  if (priceMinor === undefined)
+    return finding.unknownItem`There is no item ${{ name }}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`;
+  const wrong =
+    textFieldProblem("name", name) ??
+    (title && textFieldProblem("title", title)) ??
+    (topic && textFieldProblem("topic", topic)) ??
+    (sku && textFieldProblem("sku", sku)) ??
+    priceProblem(row) ??
+    newStockProblem(row, options);
+  if (wrong) return wrong;
+  const links = changedLinks(row, undefined, columns);
+  if (links instanceof Finding) return links;
+  const change = changedTerms(row, undefined, new Set());
+  if (change instanceof Finding) return change;
+  // A new item has no terms of sale to remove. But an explicit "no" for `requiresShipping` or `coversBundles` is stored
+  // as `false`, to override the market's default.
+  const terms = {
+    ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
+    ...(row.terms?.coversBundles !== undefined && { coversBundles: false }),
+    ...change,
+  } as ItemTerms;
+  const item = {
+    name: comparableText(name),
+    ...(title !== undefined && { title: comparableText(title) }),
+    ...(topic !== undefined && { topic: comparableText(topic) }),
+    ...(sku !== undefined && { sku }),
+    priceMinor,
+    quantity,
+    ...(Object.keys(terms).length > 0 && { terms }),
+    ...(stocks !== undefined && { stocks }),
+    ...(links.uses?.length && rowQuantities(row).length === 0 && ({ hasNoStock: true } as const)),
+  };
+  return { kind: "added", item, links };
+}
+
+const corruptedSkuProblem = (sku: string): Finding => corruptedTextProblem("sku", sku, "number");
+
+const corruptedTextProblem = (field: TextField, text: string, as: "number" | "date"): Finding =>
+  finding.damagedValue`The ${field} ${{ text }} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
+
+/** The error for a row whose sku differs from the item's. The file may contain a supplier's codes instead of the shop's. */
+const skuMismatchProblem = ({ name, sku = "" }: ItemRow, text: string): Finding =>
+  finding.skuConflict`${{ name }} has the sku ${{ sku }}, not ${{ text }}. If the skus are not yours, leave their column out with ${useColumn("sku", "")}. To replace a sku, export the items and edit it there.`;
+
+/** The error for a price that seems to confuse cents with whole currency units. */
+const priceUnitProblem = ({ name }: ItemRow, isHigher: boolean, factor: number): Finding =>
+  finding.priceUnit`The price of ${{ name }} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, use ${useColumn(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself ${byInterface("with PATCH", "on the item's page")}, and leave it out here.`;
+
+/** Returns a finding if the field's new text is invalid. */
+function textFieldProblem(field: TextField, text: string): Finding | undefined {
+  const value = field === "sku" ? text : comparableText(text);
+  const wrong =
+    field === "sku"
+      ? skuProblem(value)
+      : field === "name"
+        ? (nameProblem(value) ?? newNameProblem(value))
+        : (textProblem(value) ?? newTextProblem(value));
+  const advice =
+    field === "title" || field === "topic"
+      ? phrase` Correct it, or leave the column out with ${useColumn(field, "")}.`
+      : "";
+  return wrong === undefined ? undefined : finding.invalidValue`The ${field} ${{ value }} ${wrong}.${advice}`;
+}
+
+const priceProblem = ({ priceMinor = 0 }: ItemFileRow): Finding | undefined =>
+  priceMinor > requestLimits.priceMinorMax ? finding.invalidValue`The price is too high.` : undefined;
+
+type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions): RowComparison {
+  const edit: Mutable<ItemEdit> = {};
+  const texts: Partial<Record<TextField, string>> = {};
+  for (const field of ["name", "title", "topic", "sku"] as const) {
+    const text = row[field];
+    const current = item[field];
+    // Rename an item only if the row comes from Bazaar's own export. Other files may simply spell the name differently.
+    if (field === "name" && row.exported === undefined) continue;
+    if (text === undefined) {
+      if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
+        return finding.invalidValue`The ${field} of ${{ item: item.name }} cannot be removed, only replaced. Fill in its empty cell.`;
+      continue;
+    }
+    if (!isEdited(field, text, current, row)) continue;
+    if (field === "sku" && isCorruptedCode(text)) return corruptedSkuProblem(text);
+    if (current !== undefined && isDateConvertedFrom(text, current))
+      return corruptedTextProblem(field, text, "date");
+    if (field === "sku" && current !== undefined && current !== row.formerSku && row.exported === undefined)
+      return skuMismatchProblem(item, text);
+    const wrong = textFieldProblem(field, text);
+    if (wrong !== undefined) return wrong;
+    texts[field] = field === "sku" ? text : comparableText(text);
+  }
+  if (Object.keys(texts).length > 0) edit.texts = texts;
+  const terms = changedTerms(row, item.terms, options.columns);
+  if (terms instanceof Finding) return terms;
+  if (Object.keys(terms).length > 0) edit.terms = terms;
+  const links = changedLinks(row, item.links, options.columns);
+  if (links instanceof Finding) return links;
+  const { priceMinor, exported } = row;
+  const wrong = priceProblem(row);
+  if (wrong !== undefined) return wrong;
+  if (priceMinor !== undefined && priceMinor !== item.priceMinor && priceMinor !== exported?.priceMinor) {
+    const factor = 10 ** options.decimals;
+    for (const known of [item.priceMinor, exported?.priceMinor ?? 0])
+      if (known > 0 && (priceMinor === known * factor || priceMinor * factor === known))
+        return priceUnitProblem(item, priceMinor > known, factor);
+    edit.priceMinor = priceMinor;
+  }
+  const stocks = compareStocks(row, item, options);
+  if (stocks instanceof Finding) return stocks;
+  const { change, ...kept } = stocks;
+  const kind = Object.keys({ ...edit, ...change, ...links }).length === 0 ? "unchanged" : "changed";
+  return { kind, item, edit: { ...edit, ...change }, links, ...kept };
+}
+
+/**
+ * Whether a text cell was edited. A spreadsheet's automatic conversion, such as `007` to `7`, does not count as an
+ * edit.
+ */
+function isEdited(
+  field: TextField,
+  text: string,
+  current: string | undefined,
+  { exported }: ItemFileRow,
+): boolean {
+  if (exported?.had(field, text) === true) return false;
+  return (
+    current === undefined ||
+    (comparableText(text) !== comparableText(current) && !mayBeConvertedFrom(text, current))
+  );
+}

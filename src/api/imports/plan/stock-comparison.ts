@@ -1,0 +1,273 @@
+/** Compares the quantities of a row with an item's stock at each location. */
+
+import {
+  defaultLocation,
+  type LocationStock,
+  netStockAdjustment,
+  onHand,
+  ownQuantity,
+  stockAt,
+} from "../../../market/items/item-stock.ts";
+import { requiresShipping } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { isEditWithCount } from "../findings/job.ts";
+import { nameLocation, useJob, without } from "../findings/remedies.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
+import { rowQuantities } from "../interpret/columns/item-row.ts";
+import type { QuantityMeaning } from "../interpret/columns/quantity-meaning.ts";
+import { useColumn } from "../interpret/columns/user-column-mapping.ts";
+
+export interface StockOptions {
+  readonly job: Job;
+  /**
+   * Returns whether the file's quantities at a location include the held and committed units. The default is `onHand`,
+   * which includes them.
+   */
+  readonly meaningAt?: (location: string) => QuantityMeaning;
+  /** The maximum stock of one item in this market. */
+  readonly maxStock: number;
+  /**
+   * Whether the file's quantities per store add up to the shop's entire stock. If so, they also cover the units that an
+   * earlier import put at the location `default`.
+   */
+  readonly listsAllStores?: boolean;
+  /** Whether the file is Bazaar's own count sheet, whose column of counts needs no explanation. */
+  readonly isCountSheet?: boolean;
+  /** The file's quantities may be sums over all locations. */
+  readonly mayHaveTotals?: boolean;
+  /** Whether to refuse a count that would put the first units at `default` of an item that has other locations. */
+  readonly requiresLocation?: boolean;
+  /** The names of the locations whose stock is not for sale. */
+  readonly aside?: ReadonlySet<string>;
+}
+
+export interface StockChange {
+  /** The units to add at the location `default`. */
+  readonly delta?: number;
+  readonly stocks?: readonly {
+    readonly location: string;
+    readonly delta: number;
+    readonly supplied: number;
+  }[];
+}
+
+export interface StockComparison {
+  readonly change: StockChange;
+  /**
+   * Whether the import keeps the current stock although the file gives a different quantity. The file's quantity is
+   * ignored because it may be outdated.
+   */
+  readonly keptStock: boolean;
+  /** A warning that is worded identically for all rows with the same cause, so that it is reported once. */
+  readonly note?: Finding;
+}
+
+const stockLimitProblem = (quantity: number, maxStock: number): Finding =>
+  finding.stockLimit`A stock of ${{ quantity }} is more than this market allows: ${{ maxStock }} at most.`;
+
+const readAsOnHandNote = finding.stockMeaning`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
+const readAsAvailableNote = finding.stockMeaning`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
+
+/** An export's unedited quantities leave out the reserved units, which a count would deduct again. */
+export const countedExportAdvice = phrase`If you counted the shelf, empty the quantities that you did not count, and use ${useJob("count")}.`;
+
+const quantityTooLarge = finding.stockLimit`The quantity is too large.`;
+const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
+
+/** Returns a finding if a new item's quantities are invalid. */
+export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): Finding | undefined {
+  const stocks = rowQuantities(row);
+  if (stocks.some(isTooLarge)) return quantityTooLarge;
+  const sum = stocks.reduce((sum, { location, quantity }) => sum + (aside?.has(location) ? 0 : quantity), 0);
+  return sum > maxStock ? stockLimitProblem(sum, maxStock) : undefined;
+}
+
+/**
+ * Returns how a row changes an item's stock, or a finding. The row's locations must be spelt as in the market.
+ * With `setStock`, the quantities replace the stock, unless the row has a cell `as exported`.
+ */
+export function compareStocks(
+  row: ItemFileRow,
+  item: ItemRow,
+  options: StockOptions,
+  setStock = isEditWithCount(options.job),
+): StockComparison | Finding {
+  const { maxStock, aside } = options;
+
+  const given = rowQuantities(row);
+  if (given.some(isTooLarge)) return quantityTooLarge;
+  const isCount = setStock && row.exported === undefined && given.length > 0;
+  const count = isCount ? replacementQuantities(row, item, options) : { stocks: given };
+  if (count instanceof Finding) return count;
+  const { stocks } = count;
+  let { note } = count;
+  const changes: { location: string; delta: number; supplied: number }[] = [];
+  let keptStock = false;
+  let added = 0;
+  for (const { location, quantity } of stocks) {
+    const place = stockAt(item, location);
+    const at = location === defaultLocation && !item.places ? "" : phrase` at ${{ location }}`;
+    const about = phrase`${{ item: item.name }}${at}`;
+    const meaning = options.meaningAt?.(location) ?? "onHand";
+    const delta = isCount
+      ? deltaToReachQuantity(row, quantity, meaning, place, about)
+      : deltaFromEditedExport(
+          row,
+          quantity,
+          { ...place, supplied: netStockAdjustment(item, location) },
+          about,
+        );
+    if (delta instanceof Finding) return delta;
+    keptStock ||= delta === undefined;
+    if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
+      note = finding.stockMeaning`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
+    if (!delta) continue;
+    if (
+      isCount &&
+      !options.isCountSheet &&
+      onHand(place) > place.quantity &&
+      (delta < 0 || meaning !== "onHand")
+    )
+      note ??= meaning === "onHand" ? readAsOnHandNote : readAsAvailableNote;
+    if (item.links?.hasNoStock)
+      return finding.noOwnStock`${{ item: item.name }} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
+    if (place.quantity + delta < 0)
+      return finding.stockLimit`The free stock of ${about} is ${place.quantity}, so ${-delta} cannot be removed.`;
+    changes.push({ location, delta, supplied: place.supplied });
+    if (!aside?.has(location)) added += delta;
+  }
+  for (const location of new Set(row.notStockedAt)) {
+    const { quantity, supplied } = stockAt(item, location);
+    if (quantity <= 0 || stocks.some((at) => at.location === location)) continue;
+    keptStock ||= !setStock;
+    if (!setStock) continue;
+    note ??= finding.stockMeaning`The item's free units are removed from the locations that no longer stock it.`;
+    changes.push({ location, delta: -quantity, supplied });
+    if (!aside?.has(location)) added -= quantity;
+  }
+  if (added > 0 && isCount && requiresShipping(item))
+    note ??= finding.stockMeaning`The count raises the stock. If parcels have left since the count, their units would be sold again.`;
+  if (added > 0 && !isCount && setStock && item.committed)
+    return finding.reservedUnits`For ${{ item: item.name }}, ${item.committed} units are sold and not yet shipped, and an export's quantity leaves them out. ${countedExportAdvice} To add units, import without ${without("setStock")}.`;
+  if (added > 0 && !isCount && item.committed !== undefined)
+    note ??= finding.stockMeaning`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
+  const stock = ownQuantity(item) + added;
+  if (added > 0 && stock + (item.held ?? 0) > maxStock) return stockLimitProblem(stock, maxStock);
+  return { change: toStockChange(changes), keptStock, ...(note && { note }) };
+}
+
+/** Separates the change at `default` from those at other locations, as an import's row has them. */
+export function toStockChange(changes: NonNullable<StockChange["stocks"]>): StockChange {
+  const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
+  const others = changes.filter(({ location }) => location !== defaultLocation);
+  return { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) };
+}
+
+/**
+ * Returns the quantities, by location, that replace an item's stock when `row` is imported. If the row is ambiguous,
+ * returns a message that asks the user to clarify.
+ *
+ * Shop systems export the same units twice: as one total in the products file, which is imported at the location
+ * `default`, and by store in the inventory file. Importing both files must not double the stock.
+ */
+function replacementQuantities(
+  row: ItemFileRow,
+  item: ItemRow,
+  { listsAllStores, mayHaveTotals, requiresLocation }: StockOptions,
+): { readonly stocks: readonly ImportedLocationStock[]; readonly note?: Finding } | Finding {
+  const stocks = rowQuantities(row);
+  const { held, committed = 0 } = stockAt(item);
+  const atDefault = onHand(stockAt(item));
+  const elsewhere = onHand(item) - atDefault;
+  const isOnlyElsewhere = atDefault === 0 && item.places !== undefined;
+  if (requiresLocation && !row.namesDefault && isOnlyElsewhere && (row.quantity ?? 0) > 0)
+    return finding.missingLocation`${{ item: item.name }} is stocked only at other locations than "default", and has a total of ${{ elsewhere }}, to which the file would add ${row.quantity}. Say where its units are, ${nameLocation("default")}.`;
+  if (row.stocks === undefined && (elsewhere > 0 || isOnlyElsewhere)) {
+    if (mayHaveTotals && elsewhere > 0 && row.quantity !== atDefault)
+      return finding.missingLocation`${{ item: item.name }} has ${{ elsewhere }} units at other locations than "default", and the file's quantity may include them. Say where its units are, ${nameLocation("default")}, or leave them out with ${useColumn("quantity", "")}.`;
+    const note = finding.stockMeaning`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
+    return { stocks, note };
+  }
+  if (row.quantity !== undefined || atDefault === 0) return { stocks };
+  if (!listsAllStores)
+    return {
+      stocks,
+      note: finding.stockMeaning`The item also keeps its units at "default", for which the file has no quantity.`,
+    };
+  if (committed > 0)
+    return finding.reservedUnits`For ${{ item: item.name }}, ${{ committed }} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
+  if (held > 0)
+    return finding.reservedUnits`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+  return {
+    stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
+    note: finding.stockMeaning`The stores' quantities replace the units that the item had at "default".`,
+  };
+}
+
+/** Returns how many units to add at a location so that its stock matches a counted quantity, or a finding. */
+function deltaToReachQuantity(
+  row: ItemFileRow,
+  quantity: number,
+  meaning: QuantityMeaning,
+  place: LocationStock,
+  about: Phrase,
+): number | Finding {
+  const { held, committed = 0, location } = place;
+  const reserved = onHand(place) - place.quantity;
+  if (meaning === "exported" && reserved > 0 && quantity > place.quantity)
+    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+  if (meaning !== "onHand") return quantity - place.quantity;
+  // The other shop system's quantity may already exclude units that are sold but not yet shipped. Add those back,
+  // because the market subtracts them itself.
+  const deducted = row.committed?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
+  const counted = quantity + Math.min(deducted, committed);
+  if (counted < held && held <= reserved)
+    return finding.reservedUnits`For ${about}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
+  if (counted < reserved)
+    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${{ location }}.`;
+  return counted - onHand(place);
+}
+
+/**
+ * Returns how many units to add at a location for a quantity that was edited in an exported file. Only the difference
+ * from the exported quantity is applied, so that sales since the export are kept. If the stock has already been
+ * adjusted by exactly that difference, the file was imported before, and the result is 0. Returns `undefined` if the
+ * quantity is ignored, and a finding if it is ambiguous.
+ */
+function deltaFromEditedExport(
+  { exported }: ItemFileRow,
+  quantity: number,
+  place: LocationStock,
+  about: Phrase,
+): number | undefined | Finding {
+  if (exported === undefined) return quantity === place.quantity ? 0 : undefined;
+  const before = exported.stockAt(place.location);
+  const difference = quantity - before.quantity;
+  const since = place.supplied - before.supplied;
+  if (difference === 0 || since === difference) return 0;
+  if (since === 0) return difference;
+  return finding.outdatedExport`The stock of ${about} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
+}
+
+/**
+ * If a stock change removes units at the location `default` and adds units at other locations, rewrites the matching
+ * amount as a move between them. This helps because an import may contain only a limited number of stock reductions,
+ * but any number of moves.
+ */
+export function expressAsMove(
+  { delta = 0, stocks = [] }: StockChange,
+  aside: ReadonlySet<string>,
+): { readonly delta?: number; readonly moved?: number } {
+  const added = stocks.filter((stock) => stock.delta > 0);
+  if (added.some(({ location }) => aside.has(location))) return {};
+  const moved = Math.min(
+    -delta,
+    added.reduce((sum, stock) => sum + stock.delta, 0),
+  );
+  return moved > 0 ? { delta: delta + moved, moved } : {};
+}

@@ -1,0 +1,124 @@
+/** Finds the table in an uploaded file, which is either the whole text file or one sheet of a workbook. */
+
+import { setImmediate } from "node:timers/promises";
+import { quoteCsvCell } from "../cells/workbook-cells.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import type { Job } from "../findings/job.ts";
+import { importLimits } from "../findings/limits.ts";
+import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
+import type { HeadingRow } from "./heading-row.ts";
+import { readRecords } from "./table-records.ts";
+import { decodeText, detectEncoding, type TextEncoding } from "./text-encoding.ts";
+import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
+import type { SheetText } from "./xlsx/workbook-sheets.ts";
+
+/** The text encoding and sheet that the user has chosen. Whatever is not given is detected from the file. */
+export interface TableOptions {
+  readonly encoding?: string;
+  readonly sheet?: string;
+  readonly job: Job;
+}
+
+/** How to recognize one kind of table, such as items or parcels. */
+export interface TableKind<Header> {
+  /** `start` is the beginning of the table's text. */
+  findHeader(start: string, isSheet: boolean): Header | Finding;
+  /** How likely a sheet with this header is the table. A sheet with an error in a recognized heading row scores 2. */
+  score(header: Header): number;
+  /** Whether the user must choose between equally likely sheets. Otherwise the first is read, with a warning. */
+  readonly needsOneSheet: boolean;
+}
+
+export interface FoundTable<Header = HeadingRow> {
+  readonly bytes: Uint8Array;
+  readonly encoding: TextEncoding;
+  readonly header: Header;
+  /** The sheet that was read, if the file is a workbook. `others` are the unread sheets that have any content. */
+  readonly sheet?: SheetText & { readonly others: readonly SheetText[] };
+}
+
+export const withoutHiddenRows = <Header extends HeadingRow>(
+  table: FoundTable<Header>,
+): FoundTable<Header> =>
+  table.sheet ? { ...table, header: { ...table.header, omittedLines: table.sheet.hiddenLines } } : table;
+
+export function unreadSheetWarnings({ sheet }: FoundTable): Finding[] {
+  const sheets = sheet?.others.map(({ name }) => name) ?? [];
+  return sheets.length > 0 ? [finding.unreadSheet`These sheets were not read: ${{ sheets }}.`] : [];
+}
+
+/** Returns the table without the hidden parts that the job's answers leave out. */
+export async function findTable<Header extends HeadingRow>(
+  bytes: Uint8Array,
+  kind: TableKind<Header>,
+  options: TableOptions,
+): Promise<FoundTable<Header> | Finding> {
+  if (bytes.length === 0) return finding.unreadableFile`The file is empty.`;
+  if (isWorkbook(bytes)) return await findSheet(bytes, kind, options);
+  if (options.sheet !== undefined)
+    return finding.whichSheet`The file is not a workbook, so it has no sheets. Leave out ${without("sheet")}.`;
+  const encoding = await detectEncoding(bytes, options.encoding);
+  return encoding instanceof Finding ? encoding : findTableInText(bytes, encoding, kind, false);
+}
+
+function findTableInText<Header extends HeadingRow>(
+  bytes: Uint8Array,
+  encoding: TextEncoding,
+  kind: TableKind<Header>,
+  isSheet: boolean,
+): FoundTable<Header> | Finding {
+  const [start = ""] = decodeText(bytes, encoding);
+  const header = kind.findHeader(start, isSheet);
+  return header instanceof Finding ? header : { bytes, encoding, header };
+}
+
+const utf8Encoding = { label: "utf-8", skipped: 0, isAssumed: false } as const;
+
+async function findSheet<Header extends HeadingRow>(
+  workbook: Uint8Array,
+  kind: TableKind<Header>,
+  options: TableOptions,
+): Promise<FoundTable<Header> | Finding> {
+  const score = (table: FoundTable<Header> | Finding): number =>
+    table instanceof Finding ? (table.details.line === undefined ? 0 : 2) : kind.score(table.header);
+  const all = await readWorkbook(workbook);
+  if ("problem" in all) return finding.unreadableFile`${all.problem}`;
+  const { answers } = options.job;
+  const sheets = all.filter(
+    (one) => one.bytes.length > 0 && !(one.isHidden && answers.get("hidden-sheet") === "skip"),
+  );
+  if (sheets.length === 0) return finding.unreadableFile`The workbook is empty.`;
+  const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
+  for (const sheet of sheets) {
+    if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
+    const bytes = answers.get("hidden-columns") === "skip" ? await withoutHiddenColumns(sheet) : sheet.bytes;
+    tables.push({ sheet, table: findTableInText(bytes, utf8Encoding, kind, true) });
+    await setImmediate();
+  }
+  const most = Math.max(...tables.map(({ table }) => score(table)));
+  const best = tables.filter(({ table }) => score(table) === most);
+  if (best[0] === undefined) {
+    const names = sheets.map(({ name }) => name);
+    return finding.whichSheet`${byInterface("--sheet names", "The chosen name fits")} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
+  }
+  const { sheet, table } = best[0];
+  if (best.length > 1 && most > 0 && kind.needsOneSheet) {
+    const names = best.map((one) => one.sheet.name);
+    return finding.whichSheet`Several sheets may have the items: ${{ sheets: names }}. Choose one${chooseSheet(`, as in --sheet ${JSON.stringify(sheet.name)}`, names)}.`;
+  }
+  if (table instanceof Finding) return table;
+  const isChosen = options.sheet !== undefined;
+  const others = isChosen ? [] : sheets.filter((other) => other !== sheet);
+  const whole = { ...table, sheet: { ...sheet, others, isHidden: sheet.isHidden && !isChosen } };
+  return answers.get("hidden") === "skip" ? withoutHiddenRows(whole) : whole;
+}
+
+/** Returns the sheet's text with the cells of its hidden columns emptied, so that all others keep their numbers. */
+async function withoutHiddenColumns({ bytes, hiddenColumns }: SheetText): Promise<Uint8Array> {
+  const lines: string[] = [];
+  for (const { cells } of readRecords(decodeText(bytes, utf8Encoding), ",")) {
+    const shown = cells.map((cell, i) => (hiddenColumns.has(i) ? "" : quoteCsvCell(cell)));
+    if (lines.push(shown.join()) % importLimits.rowsPerComparison === 0) await setImmediate();
+  }
+  return Buffer.from(lines.join("\n"));
+}

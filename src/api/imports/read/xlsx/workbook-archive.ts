@@ -1,0 +1,91 @@
+/** Streams the XML parts of a workbook, so that none is ever in memory as a whole. */
+/// <reference path="./saxen.d.ts" />
+import { Parser } from "saxen";
+import { type Entry, fromBufferPromise } from "yauzl";
+import { workbookLimits } from "./workbook-limits.ts";
+
+/** Thrown when a workbook cannot be imported. The message is a sentence for the user. */
+export class WorkbookRefusal extends Error {}
+
+/**
+ * Callbacks for the elements and text of an XML document. Element and attribute names are passed without their
+ * namespace prefix.
+ */
+export interface XmlVisitor {
+  open(name: string, attribute: (name: string) => string | undefined): void;
+  text?(text: string): void;
+  close?(name: string): void;
+}
+
+export interface WorkbookArchive {
+  /** Counts these files towards the unpacked limit. Call it before `read`, because parsing is far slower than unpacking. */
+  admit(paths: readonly string[]): Promise<void>;
+  /** Streams one XML file to `visitor`. Resolves to false if the archive has no such file. */
+  read(path: string, visitor: XmlVisitor): Promise<boolean>;
+}
+
+const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
+
+/**
+ * Decodes character references above U+FFFF before the XML parser sees them. The parser truncates them to 16 bits,
+ * which would corrupt emoji.
+ */
+const decodeAstralReferences = (text: string): string =>
+  text.replace(/&#([1-9]\d{4,5}|x[1-9a-f][\da-f]{4});/gi, (_, code: string) =>
+    String.fromCodePoint(Number(`0${code}`)),
+  );
+
+export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
+  const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const archive = await fromBufferPromise(file, { validateEntrySizes: false });
+  const { parts, unpackedBytes, tokenBytes } = workbookLimits;
+  if (archive.entryCount > parts)
+    throw new WorkbookRefusal(
+      `The workbook is too complex: its .xlsx file contains more than ${parts} internal files. Copy the sheet that you need into a new workbook.`,
+    );
+  // The names of parts are compared without regard to case (ECMA-376, part 2), and some writers rely on that.
+  const entries = new Map<string, Entry>();
+  for await (const entry of archive.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
+  const checked = (size: number): number => {
+    if (size <= unpackedBytes) return size;
+    throw new WorkbookRefusal(
+      `The workbook is larger than ${unpackedBytes / 2 ** 20} MiB when it is unpacked. Split it into smaller files.`,
+    );
+  };
+  let total = 0;
+  const admit: WorkbookArchive["admit"] = async (paths) => {
+    const found = paths.flatMap((path) => entries.get(path.toLowerCase()) ?? []);
+    checked(found.reduce((sum, entry) => sum + entry.uncompressedSize, total));
+    // The sizes in the zip directory may be false, so the unpacked bytes are counted too.
+    for (const entry of found)
+      for await (const chunk of await archive.openReadStreamPromise(entry))
+        total = checked(total + chunk.length);
+  };
+  const read: WorkbookArchive["read"] = async (path, visitor) => {
+    const entry = entries.get(path.toLowerCase());
+    if (entry === undefined) return false;
+    let [size, sizeAtTag] = [0, 0];
+    const parser = new Parser();
+    parser.on("openTag", (name, attributes, decode) => {
+      sizeAtTag = size;
+      visitor.open(localName(name), (key) => {
+        const all = attributes();
+        const value = all[key] ?? all[Object.keys(all).find((one) => localName(one) === key) ?? key];
+        return value && decode(decodeAstralReferences(value));
+      });
+    });
+    parser.on("text", (text, decode) => visitor.text?.(decode(decodeAstralReferences(text))));
+    parser.on("cdata", (text) => visitor.text?.(text));
+    parser.on("closeTag", (name) => visitor.close?.(localName(name)));
+    const decoder = new TextDecoder();
+    for await (const chunk of (await archive.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+      size += chunk.length;
+      parser.write(decoder.decode(chunk, { stream: true }));
+      if (size - sizeAtTag > tokenBytes)
+        throw new WorkbookRefusal("The workbook has a text that is too long for a cell.");
+    }
+    parser.end();
+    return true;
+  };
+  return { admit, read };
+}

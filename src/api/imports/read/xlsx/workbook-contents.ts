@@ -1,0 +1,107 @@
+/**
+ * Reads the data that all sheets of a workbook share: the list of sheets, the shared strings, the cell formats and the
+ * settings.
+ */
+import { posix } from "node:path";
+import { type CellFormat, parseCellFormat } from "./cell-format.ts";
+import { type WorkbookArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { workbookLimits } from "./workbook-limits.ts";
+
+export interface SheetTab {
+  readonly name: string;
+  readonly isHidden: boolean;
+}
+
+export interface WorkbookContents {
+  /** The sheets, keyed by their paths in the archive. */
+  readonly sheets: ReadonlyMap<string, SheetTab>;
+  readonly strings: readonly string[];
+  readonly formats: readonly CellFormat[];
+  readonly countsFrom1904: boolean;
+  /** Whether the workbook requests that all formulas be recalculated when it is opened. */
+  readonly needsCalculation: boolean;
+}
+
+/**
+ * Returns an XML visitor that calls `take` with the text of each `element`, leaving out formulas and phonetic guides.
+ */
+export function elementValueVisitor(element: string, take: (value: string) => void): Required<XmlVisitor> {
+  let [value, isValue, isPhonetic] = ["", false, false];
+  return {
+    open(name) {
+      if (name === element || name === "is") value = "";
+      if (name === "rPh") isPhonetic = true;
+      isValue = (name === "t" || name === "v") && !isPhonetic;
+    },
+    text(text) {
+      if (isValue) value += text;
+      if (value.length > workbookLimits.tokenBytes)
+        throw new WorkbookRefusal("The workbook has a text that is too long for a cell.");
+    },
+    close(name) {
+      isValue = false;
+      if (name === "rPh") isPhonetic = false;
+      if (name === element)
+        take(
+          value.replace(/_x([\dA-Fa-f]{4})_/g, (_, hex: string) => String.fromCharCode(Number(`0x${hex}`))),
+        );
+    },
+  };
+}
+
+export const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
+
+export async function readWorkbookContents({ admit, read }: WorkbookArchive): Promise<WorkbookContents> {
+  const [relationsPath, workbookPath] = ["xl/_rels/workbook.xml.rels", "xl/workbook.xml"];
+  await admit([relationsPath, workbookPath]);
+  const pathsById = new Map<string | undefined, string>();
+  const pathsByType = new Map<string, string>();
+  await read(relationsPath, {
+    open(_, attribute) {
+      const path = posix.resolve("/xl", attribute("Target") ?? "").slice(1);
+      const type = posix.basename(attribute("Type") ?? "");
+      if (type === "worksheet") pathsById.set(attribute("Id"), path);
+      else pathsByType.set(type, path);
+    },
+  });
+  const sheets = new Map<string, SheetTab>();
+  let [countsFrom1904, needsCalculation] = [false, false];
+  const isWorkbook = await read(workbookPath, {
+    open(name, attribute) {
+      if (name === "workbookPr") countsFrom1904 ||= isTrue(attribute("date1904"));
+      if (name === "calcPr") needsCalculation = isTrue(attribute("fullCalcOnLoad"));
+      const path = name === "sheet" ? pathsById.get(attribute("id")) : undefined;
+      const isHidden = (attribute("state") ?? "visible") !== "visible";
+      if (path !== undefined) sheets.set(path, { name: attribute("name") ?? "", isHidden });
+    },
+  });
+  if (!isWorkbook)
+    throw new WorkbookRefusal(
+      "The file is not an .xlsx workbook. It is another kind of ZIP file, such as .ods.",
+    );
+  const pathOf = (type: string): string => pathsByType.get(type) ?? `xl/${type}.xml`;
+  await admit([pathOf("sharedStrings"), pathOf("styles"), ...sheets.keys()]);
+  const strings: string[] = [];
+  const stringVisitor = elementValueVisitor("si", (text) => strings.push(text));
+  await read(pathOf("sharedStrings"), stringVisitor);
+  const formats = await readFormats(read, pathOf("styles"));
+  return { sheets, strings, formats, countsFrom1904, needsCalculation };
+}
+
+/** Maximum length of a number format, as in Excel. */
+const formatCharactersMax = 255;
+
+async function readFormats(read: WorkbookArchive["read"], path: string): Promise<readonly CellFormat[]> {
+  const codes = new Map<number, string | undefined>();
+  const formats: CellFormat[] = [];
+  let isOfCells = false;
+  await read(path, {
+    open(name, attribute) {
+      const id = Number(attribute("numFmtId"));
+      if (name.endsWith("Xfs")) isOfCells = name === "cellXfs";
+      if (name === "numFmt") codes.set(id, attribute("formatCode")?.slice(0, formatCharactersMax));
+      if (name === "xf" && isOfCells) formats.push(parseCellFormat(id, codes.get(id)));
+    },
+  });
+  return formats;
+}
