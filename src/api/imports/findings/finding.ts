@@ -34,22 +34,22 @@ const isPhrase = (part: Phrase | Facts): part is Phrase => "remedies" in part;
 const formatFact = (fact: Facts[string] = ""): string =>
   typeof fact === "object" ? listHeadings(fact) : typeof fact === "string" ? quoteCellText(fact) : `${fact}`;
 
-function toPhrase(part: TemplatePart = ""): Phrase {
-  if (typeof part !== "object") return { message: `${part}`, text: `${part}`, facts: {}, remedies: [] };
-  return isPhrase(part) ? part : { ...toPhrase(Object.values(part).map(formatFact).join()), facts: part };
+function wordsOf(part: NonNullable<TemplatePart>): Partial<Phrase> {
+  if (typeof part !== "object") return { message: `${part}` };
+  return isPhrase(part) ? part : { message: Object.values(part).map(formatFact).join(), facts: part };
 }
 
-export function phrase(words: TemplateStringsArray, ...given: readonly TemplatePart[]): Phrase {
-  const parts = given.map(toPhrase);
-  const join = (form: "message" | "text"): string =>
-    words.reduce((start, next, i) => start + parts[i - 1]?.[form] + next);
-  const facts = Object.assign({}, ...parts.map((part) => part.facts));
-  return {
-    message: join("message"),
-    text: join("text"),
-    facts,
-    remedies: parts.flatMap((part) => part.remedies),
-  };
+export function phrase(words: TemplateStringsArray, ...parts: readonly TemplatePart[]): Phrase {
+  const [start = ""] = words;
+  const whole = { message: start, text: start, facts: {}, remedies: [] as Remedy[] };
+  for (const [i, part = ""] of parts.entries()) {
+    const { message, text = message, facts, remedies = [] } = wordsOf(part);
+    whole.message += `${message}${words[i + 1]}`;
+    whole.text += `${text}${words[i + 1]}`;
+    Object.assign(whole.facts, facts);
+    whole.remedies.push(...remedies);
+  }
+  return whole;
 }
 
 /** One answer to a question. `answer` is `ID=VALUE`, and `units` is what the file lists if it is read in this way. */

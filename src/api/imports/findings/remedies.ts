@@ -80,3 +80,5 @@ export const without = (parameter: "sheet" | "location" | "setStock"): Phrase =>
     remedies: [{ parameter, label: `Import without ${what}` }],
   };
 };
+
+export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";

@@ -66,6 +66,8 @@ function relativeChange({ field, before, after }: ChangedValue): number {
 export class ChangePreview {
   count = 0;
   #values: ChangedValue[] = [];
+  /** A value that changes less than this can no longer be among those that are listed. */
+  #changeMin = -1;
 
   add(line: number, change: ItemDifference): void {
     if (change.kind === "added") return;
@@ -76,12 +78,7 @@ export class ChangePreview {
       after: ChangedValue["after"] = null,
       at = {},
     ): void => {
-      this.count++;
-      if (
-        this.#values.push({ line, name: item.name, field, ...at, before, after }) ===
-        2 * importLimits.previewed
-      )
-        this.#values = this.largest();
+      this.#keep({ line, name: item.name, field, ...at, before, after });
     };
     if (edit.priceMinor !== undefined) list("priceMinor", item.priceMinor, edit.priceMinor);
     for (const { location, delta } of [
@@ -96,6 +93,14 @@ export class ChangePreview {
       list(term, item.terms?.[term as TermName], value);
     for (const [column, cell] of Object.entries(formatLinks(change.links)))
       list(column, formatLinkCell(column as LinkColumn, item.links), cell);
+  }
+
+  #keep(value: ChangedValue): void {
+    this.count++;
+    if (relativeChange(value) < this.#changeMin || this.#values.push(value) < 2 * importLimits.previewed)
+      return;
+    this.#values = this.largest();
+    this.#changeMin = relativeChange(this.#values.at(-1) ?? value);
   }
 
   /** Returns the values that a reply lists, the largest relative change first. */

@@ -9,9 +9,7 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
-import { nameEncoding } from "../findings/remedies.ts";
-
-export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";
+import { nameEncoding, saveAsCsvAdvice } from "../findings/remedies.ts";
 
 export interface TextEncoding {
   /** A label that `TextDecoder` accepts, such as `utf-8`. */

@@ -8,7 +8,7 @@ import {
   serialDaysToUnixMs,
   uncomputedFormula,
 } from "../../cells/workbook-cells.ts";
-import { saveAsCsvAdvice } from "../text-encoding.ts";
+import { saveAsCsvAdvice } from "../../findings/remedies.ts";
 import { formatCode } from "./cell-format.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {

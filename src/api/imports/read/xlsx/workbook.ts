@@ -1,7 +1,7 @@
 /** Reads each workbook (`.xlsx`) in its own short-lived thread. Only that thread loads the zip and XML libraries. */
 import { moduleUrl } from "../../../../lib/module-url.ts";
 import { startThread } from "../../../../lib/threads/start-thread.ts";
-import { saveAsCsvAdvice } from "../text-encoding.ts";
+import { saveAsCsvAdvice } from "../../findings/remedies.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import type { SheetText } from "./workbook-sheets.ts";
 
