@@ -16,7 +16,8 @@ export type Job = "edit" | "receive" | "count" | "track";
 export const twistJobs = {
   "skus under a supplier's heading": ["receive", "count"],
   "a column of units": ["receive", "count"],
-  "a sku or size copied down": ["edit", "receive", "count"],
+  "a sku copied down": ["edit", "receive", "count"],
+  "a size copied down": ["edit", "receive", "count"],
   "skus stored as numbers": ["edit", "receive", "count"],
   "a hidden row": ["edit", "receive", "count", "track"],
   "a hidden column": ["edit", "receive", "count", "track"],
@@ -33,8 +34,6 @@ export interface Attempt {
   readonly truths: readonly string[];
   /** Set if no answer makes the file say what is meant, so that its author must be stopped by a question. */
   readonly isWrong?: boolean;
-  /** An answer that must be asked for, although the file would do what is meant without it. */
-  readonly needed?: string;
   /** The file as text, for the report of a failure. */
   readonly shown: string;
 }
@@ -106,11 +105,17 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
     row.value = `${Number(row.value) / 6}`;
     draft.isWrong = true;
   },
-  "a sku or size copied down"({ headings, rows: [small, large], truths }, dice) {
+  "a sku copied down"({ headings, rows: [small, large], truths }, dice) {
     headings.set("size", dice.pick(["Size", "Größe"]));
-    const copied = dice.pick(["key", "size"] as const);
-    Object.assign(large as Row, { [copied]: small?.[copied] });
-    truths.push(`answer=variant=${copied === "key" ? "options" : "sku"}`);
+    Object.assign(large as Row, { key: small?.key });
+    truths.push("answer=variant=options");
+  },
+  "a size copied down"({ headings, rows: [small, large], truths }, dice) {
+    // A row with both cells copied would say nothing of the large shirt.
+    if (headings.has("size")) return;
+    headings.set("size", dice.pick(["Size", "Größe"]));
+    Object.assign(large as Row, { size: small?.size });
+    truths.push("answer=variant=sku");
   },
   // The market has such skus, and `save` stores them as Google Sheets does.
   "skus stored as numbers"() {},
@@ -193,14 +198,12 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
     hiddenColumn ?? hiddenSheet ?? (twists.has("a hidden row") || twists.has("skus stored as numbers"));
   const bytes = needsWorkbook ? saveWorkbook(dice, job, draft, roles) : saveText(dice, table);
   const hidden = { rows: rows.flatMap((row, i) => (row.isHidden ? i + 2 : [])), hiddenColumn, hiddenSheet };
-  const needed = truths.find((one) => /^answer=hidden(?:-columns)?=read$/.test(one));
   return {
     job,
     bytes,
     meant,
     truths,
     isWrong,
-    ...(needed && { needed }),
     shown: [...table, JSON.stringify(hidden)].join("\n"),
   };
 }

@@ -16,6 +16,15 @@ import { type Books, type Item, openMarket, readMarket, type Shop } from "./draw
 /** The settings that `init` writes. */
 const config = { importSimilar: "ask", importLocations: "ask", importSurplus: "ask" };
 
+/** If one of these is true, the file would do what is meant without it. But only its author can know that. */
+const neededAnswers = [
+  /hidden=read/,
+  /hidden-columns=read/,
+  /hidden-sheet=read/,
+  /units?=confirm/,
+  /variant=sku/,
+];
+
 interface Draw {
   readonly shop: Shop;
   readonly dice: Dice;
@@ -73,8 +82,10 @@ async function carryOut({ shop, books }: Draw, attempt: Attempt): Promise<Reply>
     assert.deepEqual(await readMarket(shop, books), books, "a preview changes nothing");
     assert.equal(reply.problems.length > 0, attempt.isWrong === true, "exactly a wrong file is stopped");
     if (attempt.job !== "track" && !attempt.isWrong) assertPreview(reply.preview, books, attempt.meant);
-    if (attempt.needed && !attempt.isWrong)
-      assert(author.answers.includes(attempt.needed), "nothing hidden is read unasked");
+    for (const needed of attempt.isWrong ? [] : neededAnswers) {
+      const has = (answers: readonly string[]): boolean => answers.some((one) => needed.test(one));
+      assert.equal(has(author.answers), has(attempt.truths), `the author is asked for ${needed}`);
+    }
     await author.send(false);
     assert.deepEqual(await readMarket(shop, books), attempt.isWrong ? books : attempt.meant);
     return reply;
