@@ -66,6 +66,16 @@ describe("a front-end without a dialect", () => {
 describe("a front-end that imitates the Flask stock bazaar", () => {
   const world = setUpSharedWorld({ dialect: "flask", token: "sesame" });
 
+  test("a look-up honors consistency=stale, which its 503 recommends, and ignores other parameters", async () => {
+    const ageOf = async (query: string) => {
+      const { status, headers, text } = await fetchReply(world, `/stocks?stock_name=FishCo&${query}`);
+      assert.deepEqual([status, JSON.parse(text).stock_name], [200, "FishCo"]);
+      return headers.get("age");
+    };
+    assert.notEqual(await ageOf("consistency=stale&broker=me"), null);
+    assert.equal(await ageOf("consistency=any&broker=me"), null);
+  });
+
   test("GET /leader is answered in the dialect's format, while GET /api/leader is answered in the API's format", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
     assert.deepEqual(JSON.parse((await fetchReply(world, "/leader")).text), { leader: port });
@@ -122,6 +132,13 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
 
 describe("a front-end that imitates the book store Pygmy", () => {
   const world = setUpSharedWorld({ dialect: "pygmy" });
+
+  test("look-ups and searches honor consistency=stale, which their 503 recommends", async () => {
+    for (const path of ["/lookup?item=1", "/query?item=1", "/search?topic=ds", "/query?topic=ds"]) {
+      assert.equal((await fetchReply(world, path)).headers.get("age"), null, path);
+      assert.notEqual((await fetchReply(world, `${path}&consistency=stale`)).headers.get("age"), null, path);
+    }
+  });
 
   test("GET /buy places an order, while HEAD, POST or OPTIONS /buy and GET /api/buy get a 404", async () => {
     const { length } = world.market.orders;
@@ -190,6 +207,12 @@ describe("a front-end that imitates the book store Pygmy", () => {
     assert.equal((await fetchReply(world, "/heartbeat/")).text, "Heartbeat successful!");
     assert.equal((await fetchReply(world, "/invalidate/?topic=a/")).text, "Successfully invalidated topic");
   });
+});
+
+test("the toy store's look-up honors consistency=stale, which its 503 recommends", async (t) => {
+  const world = await startWorldForTest(t, { dialect: "toystore" });
+  const { status, headers } = await fetchReply(world, "/products/FishCo?consistency=stale");
+  assert.deepEqual([status, headers.has("age")], [200, true]);
 });
 
 describe("a front-end that imitates Asterix and Double Trouble", () => {

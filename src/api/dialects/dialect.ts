@@ -189,6 +189,14 @@ function withRequestedName(item: string): (data: Item) => Item {
   return (data) => (isItemId(item) ? data : withName(data, item));
 }
 
+/**
+ * Reduces a query string to `consistency=stale` if it has that parameter, and otherwise to nothing. The API recommends
+ * the parameter when a read times out, and would refuse a dialect's own parameters.
+ */
+export function consistencyOf(query: string): string {
+  return new URLSearchParams(query).get("consistency") === "stale" ? "consistency=stale" : "";
+}
+
 /** Looks up an item by name, or by an id in digits. `query` is passed on to the API. */
 export function lookUpItem(item: string, mapping: ReplyMapping<Item>, query = ""): DialectAction {
   const at = encodeURIComponent(item) + (query === "" ? "" : `?${query}`);
@@ -212,9 +220,13 @@ export function changeItem(
   return callApi("change", encodeURIComponent(item), mapping, { body, renamed: withRequestedName(item) });
 }
 
-/** Lists the first 100 items of a topic. */
-export function searchTopic(topic: string, mapping: ReplyMapping<readonly Item[]>): DialectAction {
-  return callApi("items", `?topic=${encodeURIComponent(topic)}`, mapping);
+/** Lists the first 100 items of a topic. `query` is passed on to the API. */
+export function searchTopic(
+  topic: string,
+  mapping: ReplyMapping<readonly Item[]>,
+  query: string,
+): DialectAction {
+  return callApi("items", `?topic=${encodeURIComponent(topic)}${query === "" ? "" : `&${query}`}`, mapping);
 }
 
 /** Places an order. Only the fields in `acceptedOrderFields` are passed to the API. The quantity may be a string of digits. */

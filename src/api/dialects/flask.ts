@@ -1,5 +1,6 @@
 /** The requests and replies of the published stock bazaar that was written with Flask. */
 import {
+  consistencyOf,
   type Dialect,
   errorReply,
   evictItemFromCache,
@@ -37,13 +38,17 @@ export const flask: Dialect = {
   connection: "closed",
   examplePath: (name) => `/stocks?stock_name=${name}`,
   answers: {
-    "GET /stocks?stock_name": (name) =>
-      lookUpItem(name, {
-        done: ({ name: stock_name, price, volume, quantity }) => {
-          return { stock_name, price, trade_volume: volume, quantity };
+    "GET /stocks?stock_name": (name, { query }) =>
+      lookUpItem(
+        name,
+        {
+          done: ({ name: stock_name, price, volume, quantity }) => {
+            return { stock_name, price, trade_volume: volume, quantity };
+          },
+          refused: { "item-not-found": errorReply(404, "Stock not found") },
         },
-        refused: { "item-not-found": errorReply(404, "Stock not found") },
-      }),
+        consistencyOf(query),
+      ),
     "POST /orders": (_, { body: { stock_name: name, trade_type, quantity } }) =>
       placeOrder(
         { name, quantity, ...readOrderType(trade_type) },

@@ -1,6 +1,7 @@
 /** The requests and replies of "Pygmy", a published book store. Each `GET /buy` places an order for one copy. */
 import {
   changeItem,
+  consistencyOf,
   type Dialect,
   type DialectAction,
   type DialectRequestData,
@@ -24,21 +25,23 @@ const toBookList = (items: readonly Item[]) => ({
   }),
 });
 
-const searchBooks = (topic: string): DialectAction => searchTopic(topic, { done: toBookList });
+const searchBooks = (topic: string, { query }: DialectRequestData): DialectAction =>
+  searchTopic(topic, { done: toBookList }, consistencyOf(query));
 
 const bookReplyMapping = {
   done: (book: Item) => toBookList([book]),
   refused: { "item-not-found": { status: 200, body: toBookList([]) } },
 };
 
-const lookUpBook = (item: string): DialectAction => lookUpItem(item, bookReplyMapping);
+const lookUpBook = (item: string, { query }: DialectRequestData): DialectAction =>
+  lookUpItem(item, bookReplyMapping, consistencyOf(query));
 
 /**
  * Changes a book's stock or cost. In the original system, one catalog passed each update on to the other. Here the
  * replicated log updates all catalogs.
  */
 function updateBook(item: string, { body: { delta, cost }, currency }: DialectRequestData): DialectAction {
-  if (delta === undefined && cost === undefined) return lookUpBook(item);
+  if (delta === undefined && cost === undefined) return lookUpItem(item, bookReplyMapping);
   return changeItem(item, { delta, price: cost }, currency, bookReplyMapping);
 }
 

@@ -3,6 +3,7 @@
  * /orders/<number>` with what they ordered.
  */
 import {
+  consistencyOf,
   type Dialect,
   evictItemFromCache,
   findOrder,
@@ -18,8 +19,12 @@ export const toystore: Dialect = {
   market: "toys",
   connection: "closed",
   answers: {
-    "GET /products/:name": (name) =>
-      lookUpItem(name, { done: ({ name, quantity: qty, price: cost }) => ({ name, qty, cost }) }),
+    "GET /products/:name": (name, { query }) =>
+      lookUpItem(
+        name,
+        { done: ({ name, quantity: qty, price: cost }) => ({ name, qty, cost }) },
+        consistencyOf(query),
+      ),
     "POST /orders": (_, { body }) =>
       placeOrder(
         { ...body, quantity: body.qty ?? body.quantity },
