@@ -107,7 +107,21 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
     }
     const nameless = await postBytes(world, "/orders", "{}");
     assert.deepEqual([nameless.status, nameless.headers.get("bazaar-reason")], [400, "malformed"]);
-    assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
+    assert.match(nameless.text, /^{"order_no":-1,"message":"stock_name must/);
+  });
+
+  test("a malformed order is told the name that the invalid field has in Flask's API", async () => {
+    for (const [field, order] of [
+      ["stock_name", { name: "FishCo", quantity: 1 }],
+      ["stock_name", { stock_name: "", trade_type: "Buy", quantity: 1 }],
+      ["trade_type", { stock_name: "FishCo", trade_type: "lend", quantity: 1 }],
+      ["quantity", { stock_name: "FishCo", trade_type: "Buy", quantity: 0 }],
+      ["quantity", { stock_name: "FishCo", quantity: 0 }],
+    ] as const) {
+      const { status, text } = await postBytes(world, "/orders", JSON.stringify(order));
+      assert.equal(status, 400, text);
+      assert.match(JSON.parse(text).message, new RegExp(`^${field} must`));
+    }
   });
 
   test("an order lookup without a token shows the trade type as the client spelled it, but hides the order's reference", async () => {

@@ -1,4 +1,5 @@
 /** The requests and replies of the published stock bazaar that was written with Flask. */
+import { describeValue } from "../http/request/problem.ts";
 import {
   consistencyOf,
   type Dialect,
@@ -33,6 +34,18 @@ function originalTypeSpelling({
 
 const failureReply = (message: string, status = 404) => ({ status, body: { order_no: -1, message } });
 
+/**
+ * Describes a missing stock name or an invalid trade type. The API's own message would name its fields `name` and
+ * `type`, which this dialect ignores.
+ */
+function renamedFieldProblem(name: unknown, tradeType: unknown): string | undefined {
+  if (typeof name !== "string" || name === "")
+    return `stock_name must be the name of a stock; got ${describeValue(name)}`;
+  const { type = "buy" } = readOrderType(tradeType);
+  if (type === "buy" || type === "sell") return undefined;
+  return `trade_type must be "buy" or "sell"; got ${describeValue(tradeType)}`;
+}
+
 export const flask: Dialect = {
   market: "numbered-stocks",
   connection: "closed",
@@ -59,7 +72,10 @@ export const flask: Dialect = {
             "insufficient-stock": failureReply("Trade failed!"),
             "max-quantity-exceeded": failureReply("Trade failed!"),
           },
-          otherwise: ({ code, message }) => failureReply(message, code),
+          otherwise: ({ code, reason, message }) => {
+            const problem = reason === "malformed" ? renamedFieldProblem(name, trade_type) : undefined;
+            return failureReply(problem ?? message, code);
+          },
         },
       ),
     "GET /orders?order_no": (number) => {
