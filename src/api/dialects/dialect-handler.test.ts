@@ -66,6 +66,16 @@ describe("a front-end without a dialect", () => {
 describe("a front-end that imitates the Flask stock bazaar", () => {
   const world = setUpSharedWorld({ dialect: "flask", token: "sesame" });
 
+  test("a look-up honors consistency=stale, which its 503 recommends, and ignores other parameters", async () => {
+    const ageOf = async (query: string) => {
+      const { status, headers, text } = await fetchReply(world, `/stocks?stock_name=FishCo&${query}`);
+      assert.deepEqual([status, JSON.parse(text).stock_name], [200, "FishCo"]);
+      return headers.get("age");
+    };
+    assert.notEqual(await ageOf("consistency=stale&broker=me"), null);
+    assert.equal(await ageOf("consistency=any&broker=me"), null);
+  });
+
   test("GET /leader is answered in the dialect's format, while GET /api/leader is answered in the API's format", async () => {
     const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
     assert.deepEqual(JSON.parse((await fetchReply(world, "/leader")).text), { leader: port });
@@ -97,7 +107,21 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
     }
     const nameless = await postBytes(world, "/orders", "{}");
     assert.deepEqual([nameless.status, nameless.headers.get("bazaar-reason")], [400, "malformed"]);
-    assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
+    assert.match(nameless.text, /^{"order_no":-1,"message":"stock_name must/);
+  });
+
+  test("a malformed order is told the name that the invalid field has in Flask's API", async () => {
+    for (const [field, order] of [
+      ["stock_name", { name: "FishCo", quantity: 1 }],
+      ["stock_name", { stock_name: "", trade_type: "Buy", quantity: 1 }],
+      ["trade_type", { stock_name: "FishCo", trade_type: "lend", quantity: 1 }],
+      ["quantity", { stock_name: "FishCo", trade_type: "Buy", quantity: 0 }],
+      ["quantity", { stock_name: "FishCo", quantity: 0 }],
+    ] as const) {
+      const { status, text } = await postBytes(world, "/orders", JSON.stringify(order));
+      assert.equal(status, 400, text);
+      assert.match(JSON.parse(text).message, new RegExp(`^${field} must`));
+    }
   });
 
   test("an order lookup without a token shows the trade type as the client spelled it, but hides the order's reference", async () => {
@@ -122,6 +146,13 @@ describe("a front-end that imitates the Flask stock bazaar", () => {
 
 describe("a front-end that imitates the book store Pygmy", () => {
   const world = setUpSharedWorld({ dialect: "pygmy" });
+
+  test("look-ups and searches honor consistency=stale, which their 503 recommends", async () => {
+    for (const path of ["/lookup?item=1", "/query?item=1", "/search?topic=ds", "/query?topic=ds"]) {
+      assert.equal((await fetchReply(world, path)).headers.get("age"), null, path);
+      assert.notEqual((await fetchReply(world, `${path}&consistency=stale`)).headers.get("age"), null, path);
+    }
+  });
 
   test("GET /buy places an order, while HEAD, POST or OPTIONS /buy and GET /api/buy get a 404", async () => {
     const { length } = world.market.orders;
@@ -190,6 +221,12 @@ describe("a front-end that imitates the book store Pygmy", () => {
     assert.equal((await fetchReply(world, "/heartbeat/")).text, "Heartbeat successful!");
     assert.equal((await fetchReply(world, "/invalidate/?topic=a/")).text, "Successfully invalidated topic");
   });
+});
+
+test("the toy store's look-up honors consistency=stale, which its 503 recommends", async (t) => {
+  const world = await startWorldForTest(t, { dialect: "toystore" });
+  const { status, headers } = await fetchReply(world, "/products/FishCo?consistency=stale");
+  assert.deepEqual([status, headers.has("age")], [200, true]);
 });
 
 describe("a front-end that imitates Asterix and Double Trouble", () => {

@@ -1,5 +1,7 @@
 /** The requests and replies of the published stock bazaar that was written with Flask. */
+import { describeValue } from "../http/request/problem.ts";
 import {
+  consistencyOf,
   type Dialect,
   errorReply,
   evictItemFromCache,
@@ -32,18 +34,34 @@ function originalTypeSpelling({
 
 const failureReply = (message: string, status = 404) => ({ status, body: { order_no: -1, message } });
 
+/**
+ * Describes a missing stock name or an invalid trade type. The API's own message would name its fields `name` and
+ * `type`, which this dialect ignores.
+ */
+function renamedFieldProblem(name: unknown, tradeType: unknown): string | undefined {
+  if (typeof name !== "string" || name === "")
+    return `stock_name must be the name of a stock; got ${describeValue(name)}`;
+  const { type = "buy" } = readOrderType(tradeType);
+  if (type === "buy" || type === "sell") return undefined;
+  return `trade_type must be "buy" or "sell"; got ${describeValue(tradeType)}`;
+}
+
 export const flask: Dialect = {
   market: "numbered-stocks",
   connection: "closed",
   examplePath: (name) => `/stocks?stock_name=${name}`,
   answers: {
-    "GET /stocks?stock_name": (name) =>
-      lookUpItem(name, {
-        done: ({ name: stock_name, price, volume, quantity }) => {
-          return { stock_name, price, trade_volume: volume, quantity };
+    "GET /stocks?stock_name": (name, { query }) =>
+      lookUpItem(
+        name,
+        {
+          done: ({ name: stock_name, price, volume, quantity }) => {
+            return { stock_name, price, trade_volume: volume, quantity };
+          },
+          refused: { "item-not-found": errorReply(404, "Stock not found") },
         },
-        refused: { "item-not-found": errorReply(404, "Stock not found") },
-      }),
+        consistencyOf(query),
+      ),
     "POST /orders": (_, { body: { stock_name: name, trade_type, quantity } }) =>
       placeOrder(
         { name, quantity, ...readOrderType(trade_type) },
@@ -54,7 +72,10 @@ export const flask: Dialect = {
             "insufficient-stock": failureReply("Trade failed!"),
             "max-quantity-exceeded": failureReply("Trade failed!"),
           },
-          otherwise: ({ code, message }) => failureReply(message, code),
+          otherwise: ({ code, reason, message }) => {
+            const problem = reason === "malformed" ? renamedFieldProblem(name, trade_type) : undefined;
+            return failureReply(problem ?? message, code);
+          },
         },
       ),
     "GET /orders?order_no": (number) => {
