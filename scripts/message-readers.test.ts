@@ -29,7 +29,6 @@ const exceptions: Readonly<Record<string, readonly [lines: number, reason: strin
   "src/client/failure.ts": [1, "It masks a secret in any text."],
   "src/replication/external/port/connection-problem.ts": [2, "The messages are those of Node and OpenSSL."],
   "src/replication/external/postgres/postgres-connect.ts": [2, "The messages are those of the driver."],
-  "src/ui/model/judge-cluster.ts": [1, "A problem has no field for its effect yet."],
   "src/ui/model/problems.ts": [5, "A process reports its failure and its warnings only as text."],
 };
 
