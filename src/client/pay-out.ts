@@ -214,6 +214,13 @@ interface Run {
   readonly triedKeys: Map<string, unknown>;
 }
 
+/**
+ * Whether the provider has made or refused this run's request with the key. After `key-in-use`, even a new refund does
+ * not show that the key is spent, because staff may have made it.
+ */
+const isSpent = (key: string | undefined, triedKeys: Run["triedKeys"]): boolean =>
+  key !== undefined && triedKeys.has(key) && triedKeys.get(key) !== "key-in-use";
+
 /** Makes the plan's transfer, or records its outcome. Returns whether the payout has ended. */
 async function carryOut(
   { payout, transfer, toAcknowledge = [] }: Plan,
@@ -222,9 +229,7 @@ async function carryOut(
   { provider, record, triedKeys }: Run,
 ): Promise<boolean> {
   const claimed = purchase.payout?.transferKey;
-  // After `key-in-use`, even a new refund does not show that the key is spent, because staff may have made it.
-  const isSpent = claimed !== undefined && triedKeys.has(claimed) && triedKeys.get(claimed) !== "key-in-use";
-  const openKey = isSpent ? undefined : claimed;
+  const openKey = isSpent(claimed, triedKeys) ? undefined : claimed;
   const transferKey = openKey ?? formKey(payments);
   // The key's first request may still be paid. The outcome `refused` would tell staff to pay it too.
   if (transfer !== undefined && triedKeys.get(transferKey) === "key-in-use")
@@ -252,12 +257,28 @@ async function carryOut(
   return false;
 }
 
-export async function payOut(
-  read: () => Promise<PurchaseResult>,
-  provider: PaymentProvider,
-  record?: RecordOutcome,
-): Promise<Payout> {
-  const run: Run = { provider, record, triedKeys: new Map() };
+type ReadPurchase = () => Promise<PurchaseResult>;
+
+/**
+ * Releases the claimed key if it is spent. Only this run knows that, so the next refund would reuse the key, and wait
+ * until the provider forgets it. The purchase stays `transferring`, so that it is compared again.
+ */
+async function releaseSpentKey(read: ReadPurchase, { record, triedKeys }: Run): Promise<void> {
+  if (record === undefined || triedKeys.size === 0) return;
+  for (let round = 0; round < roundsMax; round++) {
+    const found = await read();
+    if (found.kind === "missing") return;
+    const { transferKey, amountMinor = 0 } = found.purchase.payout ?? {};
+    if (!isSpent(transferKey, triedKeys)) return;
+    if (
+      await tryToRecord(record, found.purchase, { outcome: "unknown", reason: "transferring", amountMinor })
+    )
+      return;
+  }
+}
+
+async function payInRounds(read: ReadPurchase, run: Run): Promise<Payout> {
+  const { provider, record } = run;
   let found = await read();
   for (let round = 0; round < roundsMax; round++) {
     if (found.kind === "missing") return unknown("missing-order");
@@ -275,4 +296,19 @@ export async function payOut(
   throw new Error(
     `The payout did not end in ${roundsMax} rounds. Check the amounts that \`payments\` returns.`,
   );
+}
+
+export async function payOut(
+  read: ReadPurchase,
+  provider: PaymentProvider,
+  record?: RecordOutcome,
+): Promise<Payout> {
+  const run: Run = { provider, record, triedKeys: new Map() };
+  try {
+    return await payInRounds(read, run);
+  } catch (error) {
+    // A key that stays claimed only delays the next refund, so the first error is the one to report.
+    await releaseSpentKey(read, run).catch(() => {});
+    throw error;
+  }
 }
