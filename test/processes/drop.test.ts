@@ -106,8 +106,7 @@ async function startDrop(t: TestContext, opensIn: number) {
   const [, marketUrl = "", standInUrl = "", url = ""] = await drop.says(
     /^market +(\S+).*\npayments +(\S+)\nshop +(\S+) /m,
   );
-  const added = await bazaar("key", "add", "test", "--scope", "admin", "--data", data);
-  const token = present(/bzk_\S+/.exec(added.stdout)?.[0], "the key");
+  const [, officeUrl = "", token = ""] = await drop.says(/^office +(\S+)\nkey +(bzk_\S+) /m);
   const operator = new BazaarClient({ url: marketUrl, token });
   registerCleanup(t, () => operator.close());
 
@@ -127,13 +126,14 @@ async function startDrop(t: TestContext, opensIn: number) {
         reducedMotion: "reduce",
       }),
     );
-  return { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer };
+  return { drop, data, browser, officeUrl, standInUrl, token, operator, wrong, openTab, newBuyer };
 }
 
 test("two buyers compete for the last unit, and every payment ends as one order or one refund", {
   skip: skipWithoutChromium,
 }, async (t) => {
-  const { drop, data, standInUrl, operator, wrong, openTab, newBuyer } = await startDrop(t, 3_000);
+  const { drop, data, browser, officeUrl, token, standInUrl, operator, wrong, openTab, newBuyer } =
+    await startDrop(t, 3_000);
   const [ada, ben, cleo] = [await newBuyer("light"), await newBuyer("dark"), await newBuyer("light")];
 
   await waitForHeading(ada, "Opens in");
@@ -247,6 +247,14 @@ test("two buyers compete for the last unit, and every payment ends as one order 
     ["paid", "filled"],
   ]);
   assert.equal(orders.length, 2);
+  const office = await openTab(await browser.newContext(), officeUrl);
+  await office.getByLabel("Your key").fill(token);
+  await pressButton(office, "Sign in");
+  await office
+    .getByRole("link", { name: /^To ship/ })
+    .first()
+    .click();
+  await office.getByRole("link", { name: "#1", exact: true }).waitFor();
   assert.deepEqual(wrong, []);
   assert.doesNotMatch(drop.output.stderr, /by hand/);
 
@@ -268,7 +276,7 @@ if (isFullDepth) {
   test("through a payment, shipment, exchange and return, stock counts stay correct and the sales report matches Stripe's balance", {
     skip: skipWithoutChromium,
   }, async (t) => {
-    const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
+    const { drop, data, browser, officeUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
       await startDrop(t, 0);
     const today = (): string => new Date().toISOString().slice(0, 10);
     const from = today();
@@ -302,7 +310,7 @@ if (isFullDepth) {
     await waitForHeading(ada, "They are yours");
     await assertBalance(14_900 + 490 - 1_490);
 
-    const office = await openTab(await browser.newContext({ locale: "en-GB" }), `${marketUrl}/office`);
+    const office = await openTab(await browser.newContext({ locale: "en-GB" }), officeUrl);
     const dialog = office.getByRole("dialog");
     const follow = async (...names: string[]): Promise<void> => {
       for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();

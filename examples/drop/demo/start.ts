@@ -74,6 +74,8 @@ async function startDemo({ port, data, opensIn, crowd, usesStripe }: Options): P
   const operator = new BazaarClient({ url: marketUrl, token });
   const key = await operator.addKey({ name: "shop", scopes: ["checkout", "read"] });
   if (key.kind === "refused") throw new Error(key.message);
+  const ownerKey = await operator.addKey({ name: "owner", scopes: ["admin"] });
+  if (ownerKey.kind === "refused") throw new Error(ownerKey.message);
 
   const standIn = usesStripe ? undefined : await StripeStandIn.start(`${shopUrl}/stripe`);
   await startProgram("shop", [localPath("../shop/server.ts")], {
@@ -93,6 +95,8 @@ async function startDemo({ port, data, opensIn, crowd, usesStripe }: Options): P
   console.log(`market    ${marketUrl} (npx --no-install bazaar status --data ${data})`);
   console.log(`payments  ${standIn?.url ?? "at Stripe, in test mode"}`);
   console.log(`shop      ${shopUrl} opens in ${opensIn} s. A private window is a second buyer.`);
+  console.log(`office    ${marketUrl}/office`);
+  console.log(`key       ${ownerKey.secret} (sign in to the office with it)`);
   for (let i = 0; i < crowd; i++)
     simulateBuyer(shopUrl).catch((error: unknown) => console.error(`a simulated buyer gave up: ${error}`));
 }
