@@ -48,10 +48,10 @@ export async function openStripeShop(t: TestContext, options: WorldOptions = {})
       market,
     ),
     /** A buyer pays at Stripe. */
-    charge(amountMinor: number, paymentMetadata = {}): Session {
+    charge(amountMinor: number, paymentMetadata = {}, currency = "usd"): Session {
       const form = new URLSearchParams({
         expires_at: `${Date.now() / 1_000 + 3_600}`,
-        "line_items[0][price_data][currency]": "usd",
+        "line_items[0][price_data][currency]": currency,
         success_url: "/",
         cancel_url: "/",
       });

@@ -1,4 +1,5 @@
 /** The mock Stripe server's record of a Checkout Session, and its conversions from and to Stripe's API objects. */
+import type Stripe from "stripe";
 
 export interface Callback {
   /** The serialised event, with the session as it was when the event occurred. */
@@ -41,7 +42,8 @@ export interface Session {
   nextRefund: Refund["status"] | "refused";
   /** Makes new refund requests fail with a 500, before or after the refund is made. */
   serverError?: "before" | "after" | undefined;
-  dispute?: "needs_response" | "lost" | "won";
+  /** The status of the payment's dispute. One that begins with `warning_` is an inquiry, the others are chargebacks. */
+  dispute?: Stripe.Dispute.Status;
   discount: number;
   recipient?: object;
   state: "open" | "expired" | "processing" | "failed" | "paid" | "refunded";
@@ -133,9 +135,14 @@ export function toStripePaymentIntent(
     status: intentStatusByState[state],
     amount: sessionTotalMinor(session),
     amount_received: amountReceived(session),
+    currency: session.currency,
     metadata,
   };
 }
+
+/** Whether the payment's dispute, if any, allows a refund. An inquiry takes no money, and a won dispute returns it. */
+export const isRefundable = ({ dispute }: Session): boolean =>
+  dispute === undefined || dispute === "won" || dispute.startsWith("warning_");
 
 /** Returns the session in Stripe's format. With `expands`, it contains the PaymentIntent instead of its id. */
 export function toStripeSession(session: Session, expands = false): object {

@@ -13,6 +13,7 @@ import Stripe from "stripe";
 import { checkoutPage, paymentsPage } from "./stand-in-pages.ts";
 import {
   type Callback,
+  isRefundable,
   netBalanceMinor,
   parseSessionForm,
   type Refund,
@@ -67,6 +68,7 @@ export class StripeStandIn {
   readonly refundRepliesByKey = new Map<unknown, { readonly request: string; readonly reply: Reply }>();
   /**
    * Decides from a request's method and path whether to answer it with 429. Tests replace it to simulate a rate limit.
+   * As at Stripe, a 429 is not stored under the request's idempotency key.
    */
   isThrottled: (request: string) => boolean = () => false;
   readonly #callbackUrl: string;
@@ -156,8 +158,14 @@ export class StripeStandIn {
         return objectOrNotFound(toStripePaymentIntent(session));
       case "GET /v1/refunds":
         return listReply(session.refunds.toReversed());
-      case "GET /v1/disputes":
-        return listReply(session.dispute ? [{ object: "dispute", status: session.dispute }] : []);
+      case "GET /v1/disputes": {
+        const dispute = {
+          object: "dispute",
+          status: session.dispute,
+          is_charge_refundable: isRefundable(session),
+        };
+        return listReply(session.dispute ? [dispute] : []);
+      }
       case "POST /v1/refunds": {
         const first = this.refundRepliesByKey.get(key) ?? {
           request: `${form}`,
@@ -189,7 +197,8 @@ export class StripeStandIn {
   #createRefund(session: Session, amount: number): Reply {
     const { payment, currency, nextRefund: status } = session;
     if (session.serverError === "before") return serverErrorReply;
-    if (status === "refused") return errorReply(400, "charge_disputed", `${payment} is disputed.`);
+    if (status === "refused" || !isRefundable(session))
+      return errorReply(400, "charge_disputed", `${payment} is disputed.`);
     const left = netBalanceMinor([session]);
     if (!(amount > 0 && amount <= left))
       return errorReply(

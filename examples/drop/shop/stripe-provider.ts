@@ -1,5 +1,5 @@
 /** Connects Bazaar's payouts to Stripe. It needs no other file of the example, so you can copy it alone. */
-import type { BazaarClient, PaymentProvider, ProviderPayment, Purchase } from "bazaar";
+import type { BazaarClient, Order, PaymentProvider, ProviderPayment, Purchase } from "bazaar";
 import type Stripe from "stripe";
 
 type Payment = ProviderPayment & { readonly intent?: Stripe.PaymentIntent };
@@ -9,6 +9,21 @@ function refusal(error: Error & { readonly type?: string }): Error {
   if (error.type === "StripeInvalidRequestError" || error.type === "StripeCardError") return error;
   throw error;
 }
+
+/** Stripe counts ISK and UGX in hundredths, and MGA in whole units. Bazaar does the opposite. */
+const mismatchedUnitCurrencies = ["ISK", "UGX", "MGA"];
+
+/** Whether a payment is in the order's currency. Throws if Stripe counts that currency in another unit. */
+function isComparable({ intent }: Payment, { currency }: Order): boolean {
+  if (intent === undefined) return true;
+  if (mismatchedUnitCurrencies.includes(currency))
+    throw new Error(`Stripe and Bazaar count ${currency} in different units. Convert the adapter's amounts.`);
+  return intent.currency === currency.toLowerCase();
+}
+
+/** An inquiry, whose status begins with `warning_`, has taken no money. A chargeback has, unless it was won. */
+const allowsRefund = ({ status, is_charge_refundable }: Stripe.Dispute): boolean =>
+  status === "won" || status === "warning_closed" || (status.startsWith("warning_") && is_charge_refundable);
 
 export function stripeProvider(stripe: Stripe, market: BazaarClient) {
   async function readPayment(id: string): Promise<Payment | undefined> {
@@ -25,10 +40,8 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
   }
 
   /** The example shop notes the payments for exchanges as keys of the first order's metadata. */
-  async function readNotedPayments({ orders: [first], references }: Purchase): Promise<Payment[]> {
-    const found = first === undefined ? undefined : await market.orderByNumber(first);
-    if (found?.kind !== "found") return [];
-    const { metadata = {}, reference, originalReference } = found.order;
+  async function readNotedPayments(first: Order, { references }: Purchase): Promise<Payment[]> {
+    const { metadata = {}, reference, originalReference } = first;
     const noted = [];
     for (const id of Object.keys(metadata).filter((key) => !references.includes(key))) {
       const payment = await readPayment(id);
@@ -41,6 +54,9 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
 
   return {
     async payments(purchase: Purchase): Promise<Payment[] | undefined> {
+      const [first] = purchase.orders;
+      const found = first === undefined ? undefined : await market.orderByNumber(first);
+      if (found?.kind !== "found") return undefined;
       const named = [];
       for (const id of purchase.references) {
         // A checkout that cost nothing has no payment, so its order names the session.
@@ -50,13 +66,17 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
         if (payment === undefined) return undefined;
         named.push(payment);
       }
-      return [...named, ...(await readNotedPayments(purchase))];
+      const noted = await readNotedPayments(found.order, purchase);
+      // A payment that a correction has removed counts in any currency, because its refunds may have reached the buyer.
+      const isRemoved = ({ id }: Payment) =>
+        purchase.formerReferences?.includes(id) && !purchase.payments?.some((one) => one.reference === id);
+      const compared = [...named.filter((one) => !isRemoved(one)), ...noted];
+      return compared.every((one) => isComparable(one, found.order)) ? [...named, ...noted] : undefined;
     },
     async refund(payment_intent: string, amount: number, idempotencyKey: string) {
       // After a chargeback, a refund would pay the buyer twice.
       const { data: disputes } = await stripe.disputes.list({ payment_intent });
-      if (disputes.some(({ status }) => status !== "won" && status !== "warning_closed"))
-        return new Error("The payment is disputed.");
+      if (!disputes.every(allowsRefund)) return new Error("The payment is disputed.");
       return await stripe.refunds
         .create({ payment_intent, amount }, { idempotencyKey })
         .catch((error) =>
