@@ -104,6 +104,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   StockMovement: { defaults: { held: 0 } },
   Sale: { omitted: ["available", "held", "waiting"], defaults: { admitted: 0, buyers: 0 } },
   SalesReport: { hasSums: true },
+  CashBookRow: {},
   Purchase: {},
   Place: {},
   Admission: {},

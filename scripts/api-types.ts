@@ -42,7 +42,7 @@ const usedSchemas = [
   ...["PaymentChange", "SettlementByHand", "PayoutOutcome"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
-  ...["PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection"],
+  ...["PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection", "CashBookRow"],
   ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "SaleWarning", "Admission"],
   ...[
     "NewFulfillment",

@@ -1,4 +1,4 @@
-/** Ages a standalone market through its API: the checkouts of the long sale, and then parcels, refunds and erasures. */
+/** Ages a standalone market through its API: the checkouts of the long sale, and then parcels, refunds, cash and erasures. */
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,11 +17,12 @@ export interface History {
   readonly orders: number;
   readonly parcels: number;
   readonly refunds: number;
+  readonly cashPayments: number;
   readonly erasures: number;
 }
 
 /** One of this many holds is abandoned, and one of this many orders has each of the other events. */
-const oneIn = { abandonedHold: 10, parcel: 10, refund: 50, erasure: 5_000 } as const;
+const oneIn = { abandonedHold: 10, parcel: 10, refund: 50, cashPayment: 50, erasure: 5_000 } as const;
 const parcelsPerImport = 10_000;
 export const refundMinor = 50;
 
@@ -34,6 +35,10 @@ async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
   }
   const refunds = checkouts / oneIn.refund;
   await repeat(refunds, (i) => shop.text(`POST /orders/${i * oneIn.refund + 1}/refunds`, { refundMinor }));
+  const cashPayments = checkouts / oneIn.cashPayment;
+  await repeat(cashPayments, (i) =>
+    shop.text(`POST /orders/${i * oneIn.cashPayment + 2}/payment`, { paid: "elsewhere" }),
+  );
   const erasures = Math.ceil(checkouts / oneIn.erasure);
   // Each erasure scans an index of the whole history, so many at once would time out.
   for (let i = 0; i < erasures; i++) {
@@ -42,7 +47,7 @@ async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
     for (let after: unknown = customer && "0"; after; )
       after = (await shop.data("POST /customers/forget", { customer, after })).next;
   }
-  return { orders: await countOrders(shop.market), parcels, refunds, erasures };
+  return { orders: await countOrders(shop.market), parcels, refunds, cashPayments, erasures };
 }
 
 /**

@@ -72,6 +72,31 @@ const exportJob = (what: string, rowsMin: (history: History) => number): Job => 
   },
 });
 
+/** Exports the 31 days from the day before the first order. They hold the whole history, so this is the busiest month. */
+const monthExportJob = (what: string, rowsMin: (history: History) => number): Job => ({
+  name: `month-of-${what}`,
+  prepare: start,
+  async run(context) {
+    const day = await daysFromFirstOrder(context.shop);
+    const { lines } = await runSubcommand(
+      context.market.data,
+      "export",
+      what,
+      "--from",
+      day(-1),
+      "--to",
+      day(29),
+    );
+    assert.ok(lines > rowsMin(context), `the export has only ${lines} lines`);
+  },
+});
+
+/** Returns a function that names the day at an offset from that of the first order. */
+async function daysFromFirstOrder(shop: Shop): Promise<(offset: number) => string> {
+  const firstMs = Date.parse(`${(await shop.data("GET /orders/0")).at}`);
+  return (offset) => new Date(firstMs + offset * 86_400_000).toISOString().slice(0, 10);
+}
+
 /** Repeats a request after the status 503, as the client does. Lists have a low priority, and time out on a busy machine. */
 function read(market: Market, path: string): Promise<Answer> {
   const request = async (): Promise<Answer | false> => {
@@ -83,8 +108,7 @@ function read(market: Market, path: string): Promise<Answer> {
 
 /** Requests the report of the three days around the first order. */
 async function report({ market, shop, orders, refunds }: JobContext, by: "day" | "hour"): Promise<void> {
-  const firstMs = Date.parse(`${(await shop.data("GET /orders/0")).at}`);
-  const day = (offset: number): string => new Date(firstMs + offset * 86_400_000).toISOString().slice(0, 10);
+  const day = await daysFromFirstOrder(shop);
   const answer = await read(market, `/reports/sales?by=${by}&from=${day(-1)}&to=${day(1)}`);
   const total = dataOf(answer).total as Data;
   assert.deepEqual([total.orders, total.refundedMinor], [orders, refunds * refundMinor]);
@@ -127,6 +151,8 @@ export const jobs: readonly Job[] = [
   exportJob("payments", ({ orders, refunds }) => orders + refunds),
   exportJob("taxes", ({ orders, refunds }) => orders + refunds),
   exportJob("movements", ({ orders, parcels }) => 2 * orders + parcels),
+  monthExportJob("payments", ({ orders, refunds }) => orders + refunds),
+  monthExportJob("cash-book", ({ cashPayments }) => cashPayments),
   {
     name: "reports",
     prepare: start,

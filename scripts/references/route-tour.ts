@@ -85,6 +85,8 @@ async function tourOrders(call: Call): Promise<void> {
   });
   await onPurchase("GET /purchases");
   await onPurchase(`POST ${order}/purchase/settle`, { version: await readVersion() });
+  await call(`POST /orders/${await place()}/payment`, { paid: "elsewhere" });
+  await call("GET /reports/cash-book", undefined, ["position"]);
   // This is no example, but its replies have fields that the others lack.
   const adjustments = [{ kind: "tax", amountMinor: 475, label: "VAT", line: 0 }];
   const taxed = await call("POST /orders", { ...mugs, adjustments });

@@ -1489,6 +1489,30 @@ export interface components {
             /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
         };
+        readonly CashBookRow: {
+            /** @description The log position of the change. */
+            readonly position: number;
+            /**
+             * Format: date-time
+             * @description When the change was entered. Bazaar does not know when the money itself moved.
+             */
+            readonly at: string;
+            /**
+             * @description A `settlement` is a settlement by hand, which does not say how the money went. The other kinds are movements of money.
+             * @enum {string}
+             */
+            readonly kind: "payment" | "installment" | "refund" | "correction" | "settlement";
+            /** @description The order's number. A settlement names the first order of its purchase. */
+            readonly order: number;
+            readonly customer?: string;
+            /** @description What the shop received, or, if negative, paid out. A settlement has no amount, and has `settled` instead: the balance that it ended. */
+            readonly amountMinor?: number;
+            /** @description The refund's reference, such as a chargeback's id. */
+            readonly reference?: string;
+            readonly settled?: components["schemas"]["Balance"];
+            readonly by?: components["schemas"]["Actor"];
+            readonly note?: string;
+        };
         /**
          * @example {
          *       "customer": "ann@example.com"

@@ -671,6 +671,16 @@ export class BazaarClient {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
 
+  /** Read one page of the money that bypassed the payment provider, oldest first. See `GET /reports/cash-book`. */
+  async cashBook(filter: S.CashBookFilter = {}): Promise<S.CashBookPage> {
+    return reply.cashBook(await this.#api.readCurrent("/-/reports/cash-book", { ...filter }));
+  }
+
+  /** Export the cash book as the text of a CSV file. See `GET /reports/cash-book`. */
+  async exportCashBook(options: S.CashBookExport = {}): Promise<string> {
+    return await this.#exportCsv("/-/reports/cash-book", options);
+  }
+
   /** Read one page of orders, the newest first. A buyer gets only their own orders. See `GET /orders`. */
   async orders(filter: T.OrderFilter = {}): Promise<T.OrdersPage> {
     return reply.orders(await this.#api.read("/orders", { ...filter }));

@@ -853,6 +853,26 @@ export function parseSalesReport(value: unknown) {
   };
 }
 
+export const optionalOfCashBookRow = {
+  customer: f.text,
+  amountMinor: f.integer,
+  reference: f.text,
+  settled: f.nested(parseBalance),
+  by: f.nested(parseActor),
+  note: f.text,
+};
+
+export function parseCashBookRow(value: unknown) {
+  const from = f.fields(value, "CashBookRow");
+  return {
+    position: f.integer(from, "position"),
+    at: f.text(from, "at"),
+    kind: f.word<"payment" | "installment" | "refund" | "correction" | "settlement">(from, "kind"),
+    order: f.integer(from, "order"),
+    ...f.optionalFields(from, optionalOfCashBookRow),
+  };
+}
+
 export const optionalOfPurchase_payments = {
   reference: f.text,
   unpaidMinor: f.integer,

@@ -22,7 +22,7 @@ import {
 } from "./parse.ts";
 import { parseAccess, parseKey, parseKeys } from "./parse-access.ts";
 import { parseChanges } from "./parse-changes.ts";
-import { parseSalesReport } from "./parse-report.ts";
+import { parseCashBookRow, parseSalesReport } from "./parse-report.ts";
 import {
   parseAdmission,
   parseEntries,
@@ -106,6 +106,7 @@ export const offerState = dataOf(parseOfferState);
 export const sales = dataOf(parseSales);
 export const saleWarnings = dataOf((data) => list(data, "the list of warnings").map(parseSaleWarning));
 export const salesReport = dataOf(parseSalesReport);
+export const cashBook = pageOf("rows", (data) => list(data, "the cash book").map(parseCashBookRow));
 export const webhooks = dataOf(parseWebhooks);
 export const keys = dataOf(parseKeys);
 export const access = dataOf(parseAccess);

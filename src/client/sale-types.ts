@@ -6,7 +6,18 @@
 import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
 import type { Adjustment, Metadata } from "./order-types.ts";
-import type { Concluded, Hold, Order, Page, Refused, ReplyFacts, Sale, WaitingListEntry } from "./types.ts";
+import type {
+  Concluded,
+  Hold,
+  Order,
+  OrderExport,
+  OrderFilter,
+  Page,
+  Refused,
+  ReplyFacts,
+  Sale,
+  WaitingListEntry,
+} from "./types.ts";
 
 type Api = components["schemas"];
 
@@ -184,6 +195,23 @@ export interface SalesReportFilter {
   readonly by?: "hour" | "day";
   /** Also add up what is unpaid today of these orders. */
   readonly unpaid?: boolean;
+}
+
+/** A movement of money that bypassed the payment provider, or a settlement by hand. */
+export type CashBookRow = Api["CashBookRow"];
+
+export interface CashBookFilter extends Pick<OrderFilter, "since" | "until" | "limit"> {
+  /** The `next` of the previous page. */
+  readonly after?: number | string;
+}
+
+export type CashBookExport = Pick<OrderExport, "since" | "until" | "timeZone" | "decimal" | "raw">;
+
+/** A page may be short or empty although it has a `next`. */
+export interface CashBookPage {
+  readonly rows: readonly CashBookRow[];
+  readonly next: string | undefined;
+  readonly facts: ReplyFacts;
 }
 
 /** The sales of the orders in a date range, net of their later returns and cancellations. */

@@ -418,6 +418,11 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
       "/orders/999/history",
       expectRefusal(404, "order-not-found"),
     ),
+    rowBuilderFor("GET /reports/cash-book")(
+      "a cash book before the first order",
+      "/reports/cash-book?until=2020-01-01T00:00:00Z",
+      expectData([]),
+    ),
     rowBuilderFor("GET /reports/sales")(
       "the sales since yesterday",
       `/reports/sales?from=${new Date(Date.now() - 86_400_000).toISOString().slice(0, 10)}`,

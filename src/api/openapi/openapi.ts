@@ -10,6 +10,7 @@ import type { AccessRule } from "../http/request/caller.ts";
 import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
 import { type Route, replySchemasByMediaType } from "../http/route.ts";
+import { actorReply } from "../http/schemas/actor-reply.ts";
 import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
 import { describe, optional } from "../http/schemas/reader.ts";
 import {
@@ -237,19 +238,6 @@ export const stockMovementsReply = array(
         aside: describe("The change in units kept off sale, at a location with `sells: false`.", integer),
       },
     ),
-  ),
-);
-
-export const actorReply = namedSchema(
-  "Actor",
-  reply(
-    {
-      key: describe(
-        "The name of the API key that made the change. It is `BAZAAR_TOKEN` if the market's token was used, and `local` for a `bazaar` command.",
-        string,
-      ),
-    },
-    { keyId: integer, buyer: string },
   ),
 );
 

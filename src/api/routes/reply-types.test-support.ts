@@ -12,8 +12,9 @@ import type { AnyChange, ChangeKind, RenderedChange } from "../../market/changes
 import type { placedOrderForApi } from "../../market/changes/order-for-api.ts";
 import type { itemForApi } from "../../market/changes/shown-item.ts";
 import type { Attribution, movementForApi } from "../http/pages/render-change-page.ts";
+import type { actorReply } from "../http/schemas/actor-reply.ts";
 import type { Entries, ValuesOf } from "../http/schemas/reader.ts";
-import type { actorReply, stockMovementsReply } from "../openapi/openapi.ts";
+import type { stockMovementsReply } from "../openapi/openapi.ts";
 import type { holdReply } from "./holds/schemas.ts";
 import type { featureApis } from "./index.ts";
 import type { itemReply } from "./items/schemas.ts";

@@ -23,12 +23,12 @@ export const dataSubcommands = {
   }),
   export: subcommand({
     summary:
-      "print all items, a count sheet, orders, payments, taxes or stock movements, or the orders that the replica NAME stores",
-    operands: ["items|count-sheet|orders|payments|taxes|movements|NAME"],
+      "print all items, a count sheet, orders, payments, taxes, the cash book or stock movements, or the orders that the replica NAME stores",
+    operands: ["items|count-sheet|orders|payments|taxes|cash-book|movements|NAME"],
     flags: {
       from: text("TIME", "only what happened from this day or time on, such as 2027-03-01"),
       to: text("TIME", "only what happened up to the end of this day, or before this time"),
-      format: choice(["csv", "jsonl"], "format of items, orders and movements (default csv)"),
+      format: choice(["csv", "jsonl"], "format of items, orders, the cash book and movements (default csv)"),
       decimal: choice(
         ["comma", "point"],
         "comma: for spreadsheets that expect decimal commas, with semicolons between the cells (default point)",
@@ -51,7 +51,7 @@ export const dataSubcommands = {
       data,
     },
     notes: [
-      "NAME is an order replica's name, such as `order-2`, or the word `leader`. `bazaar export order-2` works even while that replica is down. Exporting `items`, `count-sheet`, `orders`, `payments`, `taxes` or `movements` needs a majority of the order replicas to be running.",
+      "NAME is an order replica's name, such as `order-2`, or the word `leader`. `bazaar export order-2` works even while that replica is down. Exporting `items`, `count-sheet`, `orders`, `payments`, `taxes`, `cash-book` or `movements` needs a majority of the order replicas to be running.",
     ],
   }),
   backup: subcommand({

@@ -1,4 +1,4 @@
-/** Implements `export items|count-sheet|orders|payments|taxes|movements`, which prints a whole table of the running market. */
+/** Implements `export items|count-sheet|orders|payments|taxes|cash-book|movements`, which prints a whole table of the running market. */
 
 import { once } from "node:events";
 import {
@@ -18,6 +18,7 @@ const apiPathByTable: ReadonlyMap<string, string> = new Map([
   ["orders", "orders?"],
   ["payments", "orders?payments=true&breakdown=parts&"],
   ["taxes", "orders?payments=true&breakdown=taxes&"],
+  ["cash-book", "-/reports/cash-book?"],
   ["movements", "changes?"],
 ]);
 

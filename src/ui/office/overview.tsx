@@ -5,10 +5,10 @@ import { useState } from "preact/hooks";
 import { formatInteger, plural } from "../shared/format.ts";
 import type { LoadState } from "../shared/market-data.ts";
 import { Section } from "../shared/parts.tsx";
-import { addDays, isDay, localCsv, periodQueryParams, timeZone, today } from "./days.ts";
-import { FilterForm } from "./forms.tsx";
+import { localCsv, periodQueryParams, timeZone } from "./days.ts";
 import { lowStockThreshold, renderAvailableUnits } from "./item-list.tsx";
 import { type Api, useApiGet, useOffice, useReloadedOnChange, withQuery } from "./office.ts";
+import { chosenDays, PeriodChooser } from "./period-chooser.tsx";
 import { DataTable, ExportButton, Heading, itemLink, Link, Receipt, WhenLoaded } from "./pieces.tsx";
 import { netSales, periodReceipt, taxLabel } from "./receipt.ts";
 import { WebhookWarning } from "./webhooks.tsx";
@@ -19,19 +19,6 @@ type Tax = NonNullable<Report["total"]["taxes"]>[number];
 
 const refreshMs = 15_000;
 const lowStockRowsMax = 10;
-/** Preset date ranges. Each computes its first and last day from today's date. */
-const dateRangePresets = {
-  Today: (day) => [day, day],
-  Yesterday: (day) => [addDays(day, -1), addDays(day, -1)],
-  "7 days": (day) => [addDays(day, -6), day],
-  "30 days": (day) => [addDays(day, -29), day],
-  "Last month": (day) => {
-    const last = addDays(firstOfMonth(day), -1);
-    return [firstOfMonth(last), last];
-  },
-} as const satisfies Readonly<Record<string, (day: string) => readonly [string, string]>>;
-
-const firstOfMonth = (day: string): string => `${day.slice(0, -2)}01`;
 
 function TaxTable(props: {
   readonly taxes: readonly Tax[];
@@ -146,12 +133,7 @@ function UnpaidLine({ total: { unpaidMinor, unpaidUnknown } }: Pick<Report, "tot
 
 export function OverviewScreen(): JSX.Element {
   const { query, money, may } = useOffice();
-  // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
-  const preset = query.get("days") ?? "Today";
-  const presetDays = dateRangePresets[preset as keyof typeof dateRangePresets] ?? dateRangePresets.Today;
-  const [from = "", to = ""] = [query.get("from"), query.get("to") ?? query.get("from")]
-    .map((given, i) => (isDay(given) ? given : presetDays(today())[i]))
-    .sort();
+  const { from, to } = chosenDays(query);
   const by = from === to ? "hour" : "day";
   const report = useReport(withQuery("reports/sales", { from, to, timeZone, by }));
   const low = useApiGet<readonly Api["Item"][]>(
@@ -163,7 +145,6 @@ export function OverviewScreen(): JSX.Element {
     by === "hour" ? { timeStyle: "short" } : { month: "short", day: "numeric" },
   );
   const nameOf = ({ since }: Period): string => names.format(new Date(since));
-  const chosen = query.has("from") ? undefined : preset;
   const exportButton = (label: string, file: string, kind: Readonly<Record<string, string>>): JSX.Element => {
     const path = withQuery("orders", { ...localCsv, ...kind, ...periodQueryParams(from, to) });
     return <ExportButton label={label} file={`${file}-${from}-${to}.csv`} path={path} />;
@@ -179,23 +160,7 @@ export function OverviewScreen(): JSX.Element {
         {exportButton("Export payments and refunds", "payments", { payments: "true", breakdown: "parts" })}
       </Heading>
       {may("admin") && <WebhookWarning />}
-      <div class="period">
-        <div class="tabs">
-          {Object.keys(dateRangePresets).map((days) => (
-            <Link key={days} to={withQuery("/", { days })} isCurrent={days === chosen}>
-              {days}
-            </Link>
-          ))}
-        </div>
-        <FilterForm
-          path="/"
-          submit="Show"
-          fields={[
-            { label: "From", name: "from", type: "date", value: from, required: true },
-            { label: "To", name: "to", type: "date", value: to, required: true },
-          ]}
-        />
-      </div>
+      <PeriodChooser path="/" />
       <WhenLoaded loaded={report}>
         {(data) => (
           <>

@@ -294,15 +294,29 @@ export class TableReads {
   }
 
   async *changes(period: Period): AsyncGenerator<readonly ChangeRow<JournalChange>[], void> {
+    for await (const { rows } of this.changePages(period)) yield rows;
+  }
+
+  /** Yields the period's changes, or only those after the position `start`. Every page but the last has a `next`. */
+  async *changePages(
+    period: Period,
+    start?: number,
+  ): AsyncGenerator<
+    { readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined },
+    void
+  > {
     const { since = 0 } = period;
-    let after = since > 0 ? await this.#findPositionBeforeTime(since) : 0;
+    let after = start ?? (since > 0 ? await this.#findPositionBeforeTime(since) : 0);
     while (after < this.#snapshotPosition) {
       const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
       const { rows, next } = await this.#queryList({ ...query, withinMs: requestTimeouts.readDeadlineMs });
       if (next === undefined) throw new TableUnavailable();
-      yield readChanges(rows).filter(
-        ({ at, position }) => position <= this.#snapshotPosition && isInPeriod(period, at),
-      );
+      yield {
+        rows: readChanges(rows).filter(
+          ({ at, position }) => position <= this.#snapshotPosition && isInPeriod(period, at),
+        ),
+        next: next < this.#snapshotPosition ? next : undefined,
+      };
       after = next;
     }
   }

@@ -1,4 +1,4 @@
-/** The HTTP route for the sales report, `GET /reports/sales`. */
+/** The HTTP routes for the sales report and the cash book. */
 
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -14,6 +14,7 @@ import {
   string,
   timestamp,
 } from "../../http/schemas/replies.ts";
+import { cashBookRoute } from "./cash-book-route.ts";
 import { reportQuery } from "./report-query.ts";
 import { RevenueReports } from "./revenue-reports.ts";
 
@@ -90,5 +91,6 @@ export const api = featureApi({
       reply: data(namedSchema("SalesReport", salesReportSchema)),
       handle: (call, { reports }: { readonly reports: RevenueReports }) => reports.read(call),
     }),
+    cashBookRoute,
   ],
 });

@@ -1,0 +1,134 @@
+/** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
+import { movementKinds } from "../../../market/money/cash-movements.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
+import type { TableTextGenerator } from "../../http/exports/export-table.ts";
+import { type Period, TableReads } from "../../http/exports/table-reads.ts";
+import { failureResponder } from "../../http/handler-failure.ts";
+import { respondPage } from "../../http/pages/next-link.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
+import { allowOperators } from "../../http/request/caller.ts";
+import { addPositionHeader } from "../../http/request/http-context.ts";
+import { readTimedOut } from "../../http/request/problem.ts";
+import { type Call, route } from "../../http/route.ts";
+import { actorReply } from "../../http/schemas/actor-reply.ts";
+import { describe, type ValuesOf } from "../../http/schemas/reader.ts";
+import {
+  integer,
+  namedSchema,
+  page,
+  reply,
+  string,
+  stringEnum,
+  timestamp,
+} from "../../http/schemas/replies.ts";
+import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
+import { type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
+import { balanceReply } from "../orders/fields/schemas.ts";
+import { type CashBookRow, readCashBook } from "./read-cash-book.ts";
+
+/** After this time, a page ends with the rows found so far. */
+const pageTimeLimitMs = 1_000;
+
+const rowReply = namedSchema(
+  "CashBookRow",
+  reply(
+    {
+      position: describe("The log position of the change.", integer),
+      at: describe(
+        "When the change was entered. Bazaar does not know when the money itself moved.",
+        timestamp,
+      ),
+      kind: describe(
+        "A `settlement` is a settlement by hand, which does not say how the money went. The other kinds are movements of money.",
+        stringEnum(...movementKinds, "settlement"),
+      ),
+      order: describe("The order's number. A settlement names the first order of its purchase.", integer),
+    },
+    {
+      customer: string,
+      amountMinor: describe(
+        "What the shop received, or, if negative, paid out. A settlement has no amount, and has `settled` instead: the balance that it ended.",
+        integer,
+      ),
+      reference: describe("The refund's reference, such as a chargeback's id.", string),
+      settled: balanceReply,
+      by: actorReply,
+      note: string,
+    },
+  ),
+);
+
+const listQuery = {
+  ...periodParameters,
+  after: parameter(
+    "Only rows after this log position. The URL in the reply's `Link` header sets it for the next page.",
+    queryInteger(0),
+  ),
+  limit,
+};
+
+async function listCashBook({
+  context,
+  http,
+  query,
+}: Call<undefined, ValuesOf<typeof listQuery>>): Promise<void> {
+  const { after, limit = requestLimits.pageDefault, ...period } = query;
+  const reads = await TableReads.open(context);
+  const untilMs = context.now() + pageTimeLimitMs;
+  const data: CashBookRow[] = [];
+  let next: number | undefined;
+  for await (const found of readCashBook(reads, period, after)) {
+    data.push(...found.rows);
+    // A command has at most one row, so a page can end at any row's position.
+    next = data.length > limit ? data[limit - 1]?.position : found.next;
+    if (data.length >= limit || context.now() >= untilMs) break;
+  }
+  const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
+  return respondPage(http, JSON.stringify({ data: data.slice(0, limit), next: next?.toString() }), headers);
+}
+
+const amountCell = (minor: number | undefined): Cell => (minor === undefined ? undefined : { minor });
+
+const csvColumns: Readonly<Record<string, (row: CashBookRow, currency: string) => Cell>> = {
+  at: ({ at }) => at,
+  kind: ({ kind }) => kind,
+  order_number: ({ order }) => order,
+  customer: ({ customer }) => customer,
+  amount: ({ amountMinor }) => amountCell(amountMinor),
+  currency: (_, currency) => currency,
+  reference: ({ reference }) => reference,
+  settled_owed_by: ({ settled }) => settled?.owedBy,
+  settled_debt: ({ settled }) => amountCell(settled?.amountMinor),
+  settled_provider_refunds: ({ settled }) => amountCell(settled?.providerRefundsMinor),
+  key: ({ by }) => by?.key,
+  key_id: ({ by }) => by?.keyId,
+  note: ({ note }) => note,
+  position: ({ position }) => position,
+};
+
+async function* exportCashBook(
+  ...[reads, { digits, currency }, options]: Parameters<TableTextGenerator<Period & CsvStyle>>
+): AsyncGenerator<string, void> {
+  const formatCsvLine = csvLineFormatter(digits, options);
+  const format = (row: CashBookRow): string =>
+    options.format === "csv"
+      ? formatCsvLine(Object.values(csvColumns).map((cell) => cell(row, currency)))
+      : `${JSON.stringify(row)}\n`;
+  if (options.format === "csv") yield formatCsvLine(Object.keys(csvColumns));
+  for await (const { rows } of readCashBook(reads, options)) yield rows.map(format).join("");
+}
+
+export const cashBookRoute = withExport(
+  route("GET /reports/cash-book", {
+    summary:
+      "List the payments, refunds and corrections that bypassed the payment provider, such as cash and bank transfers, in the order in which they were entered. Each settlement by hand is listed too, with the debt that it ended. A page may be short or empty although more follow.",
+    allow: allowOperators("read"),
+    since: 4,
+    query: listQuery,
+    reply: page(rowReply),
+    handle: (call) => void listCashBook(call).catch(failureResponder(call, readTimedOut)),
+  }),
+  { ...periodParameters, ...csvStyleParameters },
+  exportCashBook,
+);

@@ -1,0 +1,62 @@
+/**
+ * Derives the cash book's entries from an order's history. A *movement* is what one command has changed about the money
+ * that bypassed the payment provider. It depends only on the records up to that command, so later commands leave it alone.
+ */
+import { present } from "../../lib/assert.ts";
+import type { OrderState } from "../tables/rows.ts";
+import { type Balance, balanceOf } from "./balance.ts";
+import { paidElsewhereTotal, type RefundStep, refundSteps } from "./order-amounts.ts";
+import { paymentAmount, statedWay } from "./order-payment.ts";
+import { linkedOrders, numbersOf, statesBefore } from "./purchase.ts";
+
+export const movementKinds = ["payment", "installment", "refund", "correction"] as const;
+
+export interface CashMovement {
+  readonly kind: (typeof movementKinds)[number];
+  /** Positive if the shop got the money, and negative if the buyer did. It is never 0. */
+  readonly amountMinor: number;
+  /** The texts of the refund, which have a chargeback's reference. */
+  readonly texts?: RefundStep["texts"];
+}
+
+/** It is negative if an exchange's difference was handed back. */
+const receivedElsewhere = (state: OrderState | undefined): number =>
+  state !== undefined && statedWay(state) === "elsewhere" ? paymentAmount(state) : 0;
+
+function paymentMovement(beforeMinor: number, afterMinor: number): CashMovement {
+  const amountMinor = afterMinor - beforeMinor;
+  if (beforeMinor === 0) return { kind: amountMinor > 0 ? "payment" : "refund", amountMinor };
+  return { kind: beforeMinor > 0 && amountMinor > 0 ? "installment" : "correction", amountMinor };
+}
+
+function refundMovement(after: OrderState, position: number, amountMinor: number): CashMovement {
+  const steps = refundSteps(after);
+  const own = steps.filter((step) => step.position === position);
+  const earlierId = own.find(({ kind }) => kind === "reversal")?.refundId ?? own[0]?.corrects;
+  const earlier = steps.find(({ refundId }) => refundId === earlierId);
+  const texts = [...own, earlier].find((step) => step?.isPaidElsewhere && step.texts)?.texts;
+  return { kind: earlier === undefined ? "refund" : "correction", amountMinor, texts };
+}
+
+/** Returns the movement that the command at `position` made in this order, if it made one. */
+export function movementAt(state: OrderState, position: number): CashMovement | undefined {
+  if (state.order.side !== "buy") return undefined;
+  const [before] = statesBefore([state], position);
+  const after = present(statesBefore([state], position + 1)[0], "the changed order");
+  // A command changes either an order's payment or its refunds.
+  const [paidBefore, paidAfter] = [receivedElsewhere(before), receivedElsewhere(after)];
+  if (paidBefore !== paidAfter) return paymentMovement(paidBefore, paidAfter);
+  const amountMinor = (before ? paidElsewhereTotal(before) : 0) - paidElsewhereTotal(after);
+  return amountMinor === 0 ? undefined : refundMovement(after, position, amountMinor);
+}
+
+/**
+ * Returns the balance that the settlement by hand at `position` ended. It ignores other purchases that name the same
+ * payment, because a later change of theirs would alter a closed day.
+ */
+export function balanceBeforeSettlement(purchase: readonly OrderState[], position: number): Balance {
+  const states = statesBefore(purchase, position);
+  const known = numbersOf(states);
+  const missingOrders = states.flatMap(linkedOrders).filter((number) => !known.includes(number));
+  return balanceOf({ states, missingOrders }, false);
+}
