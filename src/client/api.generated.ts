@@ -844,6 +844,7 @@ export interface components {
             /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
         };
+        /** @description Who entered the change, if the request had a key. */
         readonly Actor: {
             /** @description The name of the API key that made the change. It is `BAZAAR_TOKEN` if the market's token was used, and `local` for a `bazaar` command. */
             readonly key: string;
@@ -1504,13 +1505,15 @@ export interface components {
             readonly kind: "payment" | "installment" | "refund" | "correction" | "settlement";
             /** @description The order's number. A settlement names the first order of its purchase. */
             readonly order: number;
+            /** @description The order's customer, unless they were erased. */
             readonly customer?: string;
-            /** @description What the shop received, or, if negative, paid out. A settlement has no amount, and has `settled` instead: the balance that it ended. */
+            /** @description What the shop received, or, if negative, paid out. A settlement has no amount. */
             readonly amountMinor?: number;
             /** @description The refund's reference, such as a chargeback's id. */
             readonly reference?: string;
             readonly settled?: components["schemas"]["Balance"];
             readonly by?: components["schemas"]["Actor"];
+            /** @description The note that was sent with the change. */
             readonly note?: string;
         };
         /**
@@ -1893,6 +1896,7 @@ export interface components {
             /** @description How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250 (cents). If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;
         };
+        /** @description Only in a settlement: the balance that it ended. */
         readonly Balance: {
             /**
              * @description Who owes money for the purchase.

@@ -7,6 +7,7 @@ import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
 import type { Adjustment, Metadata } from "./order-types.ts";
 import type {
+  Actor,
   Concluded,
   Hold,
   Order,
@@ -198,7 +199,9 @@ export interface SalesReportFilter {
 }
 
 /** A movement of money that bypassed the payment provider, or a settlement by hand. */
-export type CashBookRow = Api["CashBookRow"];
+export interface CashBookRow extends Omit<Api["CashBookRow"], "by"> {
+  readonly by?: Actor;
+}
 
 export interface CashBookFilter extends Pick<OrderFilter, "since" | "until" | "limit"> {
   /** The `next` of the previous page. */

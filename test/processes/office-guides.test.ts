@@ -310,6 +310,46 @@ testGuide("reports", async (staff, { api, signIn, sleep }) => {
   );
 });
 
+testGuide(
+  "reports",
+  async (staff, { api, signIn, sleep }) => {
+    const { page } = staff;
+    const pay = (order: number, amountMinor: number) =>
+      api(`/orders/${order}/payment`, { paid: "elsewhere", amountMinor });
+    const placed = new Date(`${(await api("/orders", { name: "Vase", quantity: 1, customer: "ben" })).at}`);
+    await pay(0, 3_000);
+    // The current month stands for the guide's December.
+    const january = new Date(Date.UTC(placed.getUTCFullYear(), placed.getUTCMonth() + 1, 2, 12));
+    await sleep(Math.round((january.getTime() - placed.getTime()) / 1_000));
+    await page.clock.setFixedTime(january);
+    await pay(0, 10_000);
+    await api("/orders", { name: "Vase", quantity: 1, customer: "eve" });
+    await api("/orders/1/payment", { paid: "unpaid" });
+    await api("/orders/1/purchase/settle", { version: (await api("/orders/1/purchase")).version });
+    await signIn("read");
+
+    staff.turnTo("The cash book");
+    const [[inDecember, cashInDecember] = [], [, cashInJanuary] = []] = staff.figures();
+    await staff.open("Cash book");
+    await staff.see(`#0 ben Installment €${cashInJanuary}`);
+    await staff.see(`${staff.label("Net")} €${cashInJanuary}`);
+    await staff.see(staff.label("Settled by hand, and not in the totals"));
+    await staff.see("#1 eve The buyer owed €100.00");
+    await staff.open("Last month");
+    await staff.see(`#0 ben Payment €${cashInDecember}`);
+    const amounts = async (button: string): Promise<readonly number[]> => {
+      const [headings = [], ...rows] = parseRows(await staff.download(button));
+      return rows.map((row) => Number(row[headings.indexOf(staff.quote("amount"))]));
+    };
+    assert.deepEqual(await amounts("Export the cash book"), [Number(cashInDecember)]);
+    for (const screen of ["Unsettled", "Overview", "Last month"]) await staff.open(screen);
+    await staff.see(`Net payments €${inDecember}`);
+    assert.deepEqual(await amounts("Export payments and refunds"), [Number(inDecember)]);
+    await staff.download("Export taxes");
+  },
+  "name,price,quantity\nVase,100.00,5\n",
+);
+
 /** Opens the screen for imports, and chooses what to do and the file. */
 async function beginImport(staff: OfficeReader, job: string, csv: string): Promise<void> {
   staff.turnTo("# ");

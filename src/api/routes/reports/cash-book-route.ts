@@ -46,15 +46,15 @@ const rowReply = namedSchema(
       order: describe("The order's number. A settlement names the first order of its purchase.", integer),
     },
     {
-      customer: string,
+      customer: describe("The order's customer, unless they were erased.", string),
       amountMinor: describe(
-        "What the shop received, or, if negative, paid out. A settlement has no amount, and has `settled` instead: the balance that it ended.",
+        "What the shop received, or, if negative, paid out. A settlement has no amount.",
         integer,
       ),
       reference: describe("The refund's reference, such as a chargeback's id.", string),
-      settled: balanceReply,
-      by: actorReply,
-      note: string,
+      settled: describe("Only in a settlement: the balance that it ended.", balanceReply),
+      by: describe("Who entered the change, if the request had a key.", actorReply),
+      note: describe("The note that was sent with the change.", string),
     },
   ),
 );
