@@ -844,7 +844,6 @@ export interface components {
             /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
             readonly hideSalesFigures?: boolean;
         };
-        /** @description Who entered the change, if the request had a key. */
         readonly Actor: {
             /** @description The name of the API key that made the change. It is `BAZAAR_TOKEN` if the market's token was used, and `local` for a `bazaar` command. */
             readonly key: string;
@@ -1896,7 +1895,6 @@ export interface components {
             /** @description How much of the returned units' price was refunded twice. If you refund 2.50 for a scratched mug, and its return later refunds the full 12.50, this is 250 (cents). If the field is absent, its value is 0. */
             readonly overpaidMinor?: number;
         };
-        /** @description Only in a settlement: the balance that it ended. */
         readonly Balance: {
             /**
              * @description Who owes money for the purchase.

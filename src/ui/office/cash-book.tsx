@@ -116,12 +116,12 @@ export function CashBookScreen(): JSX.Element {
           path={withQuery(path, { ...localCsv, ...period })}
         />
       </Heading>
-      <PeriodChooser path="/cash-book" />
+      <PeriodChooser path="/cash" />
       <WhenLoaded loaded={list}>
         {({ rows, next }) => (
           <>
             <CashBookTables rows={rows} isWhole={next === undefined && !query.has("after")} />
-            <Pager path="/cash-book" cursor="after" next={next} />
+            <Pager path="/cash" cursor="after" next={next} />
           </>
         )}
       </WhenLoaded>

@@ -52,7 +52,7 @@ const screens: readonly OfficeScreen[] = [
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
   { path: "/ship", title: "To ship", scopes: ["read", "fulfill"], Page: ToShipScreen },
   { path: "/unsettled", title: "Unsettled", scopes: ["read"], Page: UnsettledScreen },
-  { path: "/cash-book", title: "Cash book", scopes: ["read"], Page: CashBookScreen },
+  { path: "/cash", title: "Cash book", scopes: ["read"], Page: CashBookScreen },
   { path: "/items", title: "Items", scopes: generalScopes, Page: ItemList, DetailPage: ItemPage },
   { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: HoldsScreen },
   { path: "/sales", title: "Sales", scopes: generalScopes, Page: SalesScreen },
