@@ -277,7 +277,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await api("POST", "locations", { name: "Pier" });
     await startImport("Count the stock", "name,on hand @ Pier\nNib,2\n");
     await main.getByText('The total of "Nib" goes from 8 to 10.').waitFor();
-    await click("Pier is another place");
+    await click("Count the units at Pier as well");
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 10);
@@ -285,7 +285,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a count can say that its location is the existing default", async () => {
     await startImport("Count the stock", "name,on hand @ default\nNib,2\n");
-    await click("default is another place");
+    await click("Count the units at default as well");
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 12);

@@ -30,12 +30,16 @@ export class FindingList {
     this.warnings.splice(importLimits.listed);
   }
 
-  /** Adds the question about a column of skus. No item is called unknown before it is answered, if it can be. */
+  /**
+   * Adds the question about a column of skus. If it is asked, it replaces the problems, so no item is called unknown
+   * before the answer. Otherwise it precedes them, because a program may read the unknown items from that list.
+   */
   addSkuColumn(question: Finding): void {
     if (this.problems.every(({ code }) => code !== "unknown-item")) return this.addUrgent([question]);
-    const others = this.problems.splice(0).slice(0, this.#job.isNamed ? 0 : importLimits.listed - 1);
-    this.problems.push(this.#answerable(question), ...others);
-    this.problemCount = this.#job.isNamed ? 1 : this.problemCount + 1;
+    const isAsked = stopsImport(this.#job, question.code);
+    this.problems.unshift(this.#answerable(question));
+    this.problems.splice(isAsked ? 1 : importLimits.listed);
+    this.problemCount = isAsked ? 1 : this.problemCount + 1;
   }
 
   /** Only a request that names its job can send answers. */

@@ -12,6 +12,8 @@ export const importLimits = {
    * compared with all variants of its product.
    */
   variantsPerTurn: 25,
+  /** Maximum number of rows that match no item, and whose other cells are searched for the market's skus. */
+  rowsSearchedForSkus: 10_000,
   /** Maximum number of ids, names and skus that one query looks up. */
   keysPerQuery: 2_000,
   /**

@@ -32,8 +32,8 @@ export const useSimilar = (mode: keyof typeof similarLabels): Phrase =>
 
 export const useDecimal = (mark: "comma" | "point"): Phrase => option("decimal", mark, `Decimal ${mark}`);
 
-export const useNewLocation = (name: string): Phrase =>
-  option("newLocation", name, `${name} is another place`);
+export const useNewLocation = (name: string, isAdded: boolean): Phrase =>
+  option("newLocation", name, isAdded ? `${name} is another place` : `Count the units at ${name} as well`);
 
 export const useSameLocation = (name: string, existing: string): Phrase =>
   option("sameLocation", `${name}=${existing}`, `${name} is ${existing}`);
@@ -65,6 +65,10 @@ export const unworded = (offered: Phrase): Phrase => ({ ...offered, message: "",
 
 export const nameEncoding = unworded(
   remedy("", { parameter: "encoding", value: "", input: "text", label: "Name the encoding" }),
+);
+
+export const forgetRenamings = unworded(
+  remedy("", { parameter: "sameLocation", label: "Import without renamed locations" }),
 );
 
 export const skipUnknown = remedy("--skip-unknown", {

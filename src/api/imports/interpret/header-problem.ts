@@ -31,7 +31,7 @@ export function headerProblem(
   if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
     return finding.noItemColumn`No column has the items' names or skus. Name it "name" or "sku", or choose one of ${{ headings }} with ${useColumn("name")} or ${useColumn("sku")}.`;
   if (columns.has("exported") && isStocktakeHeading(headings[columns.get("quantity") ?? -1]))
-    return finding.unclearHeading`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${{ ...useJob("count"), message: "--set-stock" }}.`;
+    return finding.unclearHeading`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${useJob("count")}.`;
   if (stores.length > requestLimits.locationsMax)
     return finding.tooLarge`The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
   for (const column of numberColumns) {

@@ -10,7 +10,7 @@ import type { Phrase } from "../findings/finding.ts";
 import { Finding, finding, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { listHeadings } from "../findings/quote-cell-text.ts";
-import { byInterface, nameLocation, renameLocation, useJob } from "../findings/remedies.ts";
+import { byInterface, forgetRenamings, nameLocation, renameLocation, useJob } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
 import { rowQuantities } from "../interpret/columns/item-row.ts";
@@ -64,7 +64,7 @@ export class ImportLocations {
       const after = (at: number) => this.#locationsByName.get(nameKey(pair.slice(at + 1)));
       const at = splits.find(after) ?? splits[0];
       if (!at)
-        return finding.invalidLocation`${byInterface("--same-location", "A renamed location")} must be NAME=EXISTING, such as "Mall=default"; got ${{ pair }}.`;
+        return finding.invalidLocation`${byInterface("--same-location", "A renamed location")} must be NAME=EXISTING, such as "Mall=default"; got ${{ pair }}.${forgetRenamings}`;
       const [name, location] = [pair.slice(0, at), after(at)];
       if (location === undefined) return this.notFoundProblem(pair.slice(at + 1));
       if (nameKey(name) === defaultLocation && location.name !== defaultLocation)
@@ -112,18 +112,19 @@ export class ImportLocations {
     return finding.unknownLocation`There is no location ${{ name }}. ${advice} A new one must be added first.${remedies}`;
   }
 
-  /** Finds a location that the file names, or adds it if it is new. Returns a finding if neither is possible. */
-  findOrAdd({ name: given, sells = true }: LocationInImportFile): LocationDefinition | Finding {
+  /**
+   * Finds a location that the file names, or adds it if it is new. Returns a finding if neither is possible.
+   * `isInCell`: whether a column of locations has the name, and not a heading.
+   */
+  findOrAdd({ name: given, sells = true }: LocationInImportFile, isInCell = false): LocationDefinition | Finding {
     const known = this.find(given);
     if (known?.sells && !sells)
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     if (!this.#mayAdd) {
       if (this.unknownNames.size < importLimits.listed) this.unknownNames.add(given);
-      return this.notFoundProblem(
-        given,
-        phrase` If all rows name bins of one location, say so with ${useColumn("location", "")}. ${renamingAdvice(given)}`,
-      );
+      const bins = phrase` If all rows name bins of one location, say so with ${useColumn("location", "")}.`;
+      return this.notFoundProblem(given, phrase`${isInCell ? bins : ""} ${renamingAdvice(given)}`);
     }
     const name = comparableText(given);
     const wrong = textProblem(name) ?? newTextProblem(name);
@@ -151,11 +152,11 @@ export class ImportLocations {
     for (const { location: name, quantity } of rowQuantities(row)) {
       const location =
         addsLocations || !this.#mayAdd || this.isConfirmedNew(name)
-          ? this.findOrAdd({ name })
+          ? this.findOrAdd({ name }, columns.has("location"))
           : (this.find(name) ?? this.notFoundProblem(name, phrase` ${advice} ${renamingAdvice(name)}`));
       if (location instanceof Finding) return location;
       if (stocks.has(location.name))
-        return finding.repeatedItem`The item has two quantities for ${{ item: location.name }}, under different names. ${setStock && !shop && columns.has("location") ? binsAdvice : "Write all of its units there under one name."}`;
+        return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. ${setStock && !shop && columns.has("location") ? binsAdvice : "Write all of its units there under one name."}`;
       stocks.set(location.name, { location: location.name, quantity });
     }
     const committed = row.committed?.map((at) => ({

@@ -34,18 +34,25 @@ export async function skuColumnQuestion(
   const places = [...headings.keys()]
     .filter((i) => mayHaveSkus(header, i) && !links.includes(i))
     .slice(0, columnsMax);
-  const rows: string[][] = [];
+  const columns = places.map((place) => ({ place, count: 0 }));
+  const batch: string[][] = [];
+  const searchBatch = async (): Promise<void> => {
+    const rows = batch.splice(0);
+    const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
+    if (skus.length === 0) return;
+    const known = new Set((await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku));
+    for (const [i, column] of columns.entries()) column.count += rows.filter((row) => known.has(row[i])).length;
+  };
+  let left = lines?.size ?? importLimits.rowsSearchedForSkus;
   for (const record of dataRecords(bytes, encoding, header)) {
     if (record === yieldPoint) await setImmediate();
-    else if (lines?.has(record.line) !== false) rows.push(places.map((i) => cellText(record.cells[i] ?? "")));
-    if (rows.length === (lines?.size ?? importLimits.rowsPerComparison)) break;
+    if (record === yieldPoint || lines?.has(record.line) === false) continue;
+    batch.push(places.map((i) => cellText(record.cells[i] ?? "")));
+    if (--left === 0) break;
+    if (batch.length === importLimits.rowsPerComparison) await searchBatch();
   }
-  const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
-  const known = new Set(
-    skus.length === 0 ? [] : (await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku),
-  );
-  const [best, ...others] = places
-    .map((place, i) => ({ place, count: rows.filter((row) => known.has(row[i])).length }))
+  await searchBatch();
+  const [best, ...others] = columns
     .filter(({ count }) => count > 0)
     .sort((a, b) => b.count - a.count);
   if (best === undefined) return undefined;

@@ -115,7 +115,7 @@ export class ImportPlan {
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals },
       requiresLocation: options.requiresLocation === true && file.stores.length === 0,
-      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}`,
+      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}` && columns.has("location"),
       aside: locations.notForSaleNames,
       meaningAt: (location) => meaningAt(namesInFile.get(location) ?? location),
       ...(shop && { shopFile: shop.isInventory ? "inventory" : "catalog" }),
@@ -144,7 +144,7 @@ export class ImportPlan {
     this.doubtfulLocations = [...this.#locations.unknownNames, ...this.doubtfulLocations];
     const outcome = { changed: this.totals.changed, isRefused: findings.problemCount > 0 };
     findings.addUrgent([
-      ...(tally instanceof CountTally
+      ...(tally instanceof CountTally && !this.#options.isCountSheet
         ? [finding.stockMeaning`A count replaces all of an item's bins at that location.`]
         : []),
       ...(isRead && !this.#isRepeatedDelivery ? this.#fileQuestions() : []),
@@ -316,7 +316,7 @@ export class ImportPlan {
     const { tally } = this.#options;
     const outcome = compared instanceof Finding ? compared.code : compared.kind;
     const isUnmatched = outcome === "unknown" || outcome === "unknown-item" || outcome === "added";
-    if (isUnmatched && this.unmatchedLines.size < importLimits.rowsPerComparison)
+    if (isUnmatched && this.unmatchedLines.size < importLimits.rowsSearchedForSkus)
       this.unmatchedLines.add(line);
     if (invalid && outcome !== "unknown") return this.findings.add(invalid);
     if (tally instanceof CountTally && !invalid && !hasCount(row)) {

@@ -73,7 +73,7 @@ export class RenamedLocationDetector {
         name === defaultLocation
           ? alternative
           : others.reduce((all, one) => phrase`${all}${one}`, alternative);
-      return finding.renamedLocation`The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${{ location: name }}, and does not name ${{ omitted }} for items that are stocked there. If these are the same units, they count twice. Before importing, say ${useNewLocation(name)}, or ${offer}. If the units are already at ${{ location: name }} too, first ${emptyingAdvice(name)}.`;
+      return finding.renamedLocation`The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${{ location: name }}, and does not name ${{ omitted }} for items that are stocked there. If these are the same units, they count twice. Before importing, say ${useNewLocation(name, this.#isAdded(name))}, or ${offer}. If the units are already at ${{ location: name }} too, first ${emptyingAdvice(name)}.`;
     };
     const totals = items.flatMap(({ before, total }) =>
       total.map(({ line, item, after }) =>

@@ -209,6 +209,12 @@ function replacementQuantities(
   };
 }
 
+/** How a return says that its units are not on the shelf. The office names no location if the market has only one. */
+const asMissingAt = (location: string): Phrase => ({
+  ...phrase`"restock": false and "missingAt": ${{ location }}`,
+  text: `the choice “no: they are missing at ${location}”${location === defaultLocation ? " or, if there is none, “no: write them off”" : ""}`,
+});
+
 /** Returns how many units to add at a location so that its stock matches a counted quantity, or a finding. */
 function deltaToReachQuantity(
   row: ItemFileRow,
@@ -229,7 +235,7 @@ function deltaToReachQuantity(
   if (counted < held && held <= reserved)
     return finding.reservedUnits`For ${about}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
   if (counted < reserved)
-    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with "restock": false and "missingAt": ${{ location }}.`;
+    return finding.reservedUnits`For ${about}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with ${asMissingAt(location)}.`;
   return counted - onHand(place);
 }
 

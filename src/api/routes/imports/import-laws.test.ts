@@ -60,6 +60,25 @@ test("a column with the market's skus is offered, whatever its heading says", as
   assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "no-item-column", "sku=Acme"), [3, 10, 12]);
 });
 
+test("skus are found after many unknown rows, and without `ask` the unknown items are still listed", async (t) => {
+  const { dryRun } = await openShop(t);
+  const unknown = Array.from({ length: 300 }, (_, i) => `X-${i},Other ${i},1\n`).join("");
+  const file = `Acme Part #,Description,Qty\n${unknown}TEA,Assam,2`;
+  assert.deepEqual(codes((await dryRun(file, `${receive}&ask=true`)).problems), ["sku-column"]);
+  const { problems } = await dryRun(file, receive);
+  assert.deepEqual(codes(problems), ["sku-column", ...Array(99).fill("unknown-item")]);
+});
+
+test("an edit in which the options decide changes that variant's price, and no name or sku", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { problems, preview } = await dryRun(
+    "Name,SKU,Size,Price\nShirt,SH-S,L,12",
+    "job=edit&ask=true&answer=variant=options",
+  );
+  assert.deepEqual(problems, []);
+  assert.deepEqual(preview, [{ line: 2, name: "Shirt - L", field: "priceMinor", before: 1000, after: 1200 }]);
+});
+
 test("a unit is a question unless it is a single piece or the item's own, and a warning without `ask`", async (t) => {
   const { dryRun, follow } = await openShop(t);
   assert.deepEqual(
@@ -88,13 +107,13 @@ test("a count that was typed under an export's `on hand read-only` can be read",
   );
 });
 
-test("a count sheet comes back without a finding about its columns", async (t) => {
+test("a count sheet comes back without a question or warning", async (t) => {
   const { dryRun } = await openShop(t);
   const { problems, warnings } = await dryRun(
     "sku,name,location,counted\nTEA,Tea,default,9",
     "job=count&ask=true",
   );
-  assert.deepEqual([codes(problems), codes(warnings)], [[], ["stock-meaning"]]);
+  assert.deepEqual([codes(problems), codes(warnings)], [[], []]);
 });
 
 test("the preview lists the largest relative change first, and texts last", async (t) => {

@@ -17,7 +17,7 @@ test("an export spreads items with many locations over several turns of the even
   }
 });
 
-test("a count sheet lists each shelf, keeps users' text as text, and comes back without a question", async (t) => {
+test("a count sheet lists each shelf, keeps users' text as text, and comes back without a question or warning", async (t) => {
   const { ok, add, world } = await shopFor(t);
   await ok("POST /locations", { name: "@north" });
   await add("=Mug", {
@@ -43,9 +43,7 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   ] as const) {
     const filled = (await client.exportCountSheet({ decimal })).replace(/(?<=[,;])(?=\r\n)/g, `${count}`);
     const { body } = await world.get("/stocks/import?job=count&ask=true", { method: "POST", body: filled });
-    assert.partialDeepStrictEqual(body, { data: { problemCount: 0 } });
-    // Every count is told that it replaces all bins.
-    assert.partialDeepStrictEqual(body.data, { warningCount: 1, warnings: [{ code: "stock-meaning" }] });
+    assert.partialDeepStrictEqual(body, { data: { problemCount: 0, warningCount: 0 } });
     assert.equal((await ok("GET /stocks/=Mug")).quantity, 2 * count);
   }
   assert.equal((await world.get("/stocks?format=jsonl&countSheet=true")).body.error?.reason, "malformed");
