@@ -8,16 +8,17 @@ interface FileDifference extends ReplyDifference {
 
 /** Each key says what was corrected, and its function recognizes the differences that follow. */
 const corrections: Readonly<Record<string, (difference: FileDifference) => boolean>> = {
-  "An export with a stocktake is sent to the job `count`, because `setStock` cannot be combined with a job.": ({
-    before,
-    now,
-  }) =>
-    typeof before === "string" &&
-    now ===
-      before
-        .replace("and import the file with --set-stock.", "and import the file with `bazaar count`.")
-        .replace("--set-stock is the parameter setStock=true", "`bazaar count` is the parameter job=count") &&
-    before.includes("are a stocktake"),
+  "An export with a stocktake is sent to the job `count`, because `setStock` cannot be combined with a job.":
+    ({ before, now }) =>
+      typeof before === "string" &&
+      now ===
+        before
+          .replace("and import the file with --set-stock.", "and import the file with `bazaar count`.")
+          .replace(
+            "--set-stock is the parameter setStock=true",
+            "`bazaar count` is the parameter job=count",
+          ) &&
+      before.includes("are a stocktake"),
   "A location in a heading gets no advice to ignore the column of locations, which the file lacks.": ({
     file,
     before,

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { root } from "../../scripts/check.ts";
@@ -16,6 +17,7 @@ import {
 import { writeShop } from "../../src/cli/new-shop/shop-files.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { quoteForShell } from "../../src/lib/quote-for-shell.ts";
+import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
@@ -77,22 +79,45 @@ test("a count sheet from `export` comes back, and a dry run lists each value bef
   );
 });
 
-test("`receive` asks a person on a terminal about an unknown unit, and only warns a script", {
-  skip: process.platform !== "linux" && "needs Linux, for the program `script`",
-}, async () => {
-  await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
-  const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
-  const onTerminal = (...more: readonly string[]) => {
-    const command = [process.execPath, join(root, "bin/bazaar.mjs"), "receive", ...words, ...more];
-    const line = [...command, "--data", sharedMarket().data].map(quoteForShell).join(" ");
-    return spawnSync("script", ["-qec", line, "/dev/null"], { encoding: "utf8" });
-  };
-  assert.match(await runSubcommand("receive", ...words), /^warning: .*Tray/m);
-  const asked = onTerminal();
-  const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
-  assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
-  assert.equal(onTerminal("--answer", answer).status, 0);
+const needsTerminal = { skip: process.platform !== "linux" && "needs Linux, for the program `script`" };
+
+function receiveOnTerminal(data: string, words: readonly string[]) {
+  const command = [process.execPath, join(root, "bin/bazaar.mjs"), "receive", ...words, "--data", data];
+  return spawnSync("script", ["-qec", command.map(quoteForShell).join(" "), "/dev/null"], {
+    encoding: "utf8",
+  });
+}
+
+test("`receive` on a terminal adds a delivery to a market of 0.9, which does not know `ask`", {
+  skip: needsTerminal.skip || needsRelease("0.9").skip,
+}, async (t) => {
+  const entry = fileURLToPath(`${checkOutRelease(t, "0.9", programPaths)}bin/bazaar.mjs`);
+  const market = await startMarket(t, { standalone: true, entry });
+  const refused = await call(`${market.url}/stocks/import?job=count&ask=true`, { method: "POST", body: {} });
+  assert.equal(refused.status, 400);
+  const note = writeTestFile("fish.csv", "name,quantity\nFishCo,2\n");
+  const { status, stdout } = receiveOnTerminal(market.data, [note, "--delivery", "F1"]);
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /the delivery "F1" added 2 units/);
+  // The program's files must outlive its processes.
+  await market.close();
 });
+
+test(
+  "`receive` asks a person on a terminal about an unknown unit, and only warns a script",
+  needsTerminal,
+  async () => {
+    await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
+    const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
+    const onTerminal = (...more: readonly string[]) =>
+      receiveOnTerminal(sharedMarket().data, [...words, ...more]);
+    assert.match(await runSubcommand("receive", ...words), /^warning: .*Tray/m);
+    const asked = onTerminal();
+    const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
+    assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
+    assert.equal(onTerminal("--answer", answer).status, 0);
+  },
+);
 
 test("`export` writes orders, payments and taxes in a time zone, with decimal commas, and texts as typed", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type FileChoices, withAnswer, withAsked, withParameter } from "./file-choices.ts";
+import { type FileChoices, findingText, withAnswer, withAsked, withParameter } from "./file-choices.ts";
 
 const none: FileChoices = { parameters: [], questions: [] };
 const ask = (...ids: readonly string[]) =>
@@ -36,4 +36,10 @@ test("a parameter replaces only the one that decided the same", () => {
     "sameLocation A=C",
   ]);
   assert.deepEqual(after(["similar", "new"], ["sheet", "A"], ["sheet", "B"], ["similar"]), ["sheet B"]);
+});
+
+test("a refusal by the market is shown without its advice for programmers", () => {
+  const facts = { reason: "item-protected", why: "leaves-sale", name: "LP", by: "drop" };
+  const shown = findingText({ code: "market-refusal", text: "Use PATCH /product-groups.", facts });
+  assert.match(shown, /^This edit would take “LP” out of the running sale “drop”.* End the sale first\.$/);
 });

@@ -2,6 +2,7 @@
  * What a person has said about a file: the parameters that they have set, and their answers. The market no longer sends
  * a question once it is answered, so the screen keeps it, to let the user see and change the answer.
  */
+import { userFacingErrorMessage } from "./error-message.ts";
 
 /** Send the file again with `parameter=value`, or without the parameter. With `input`, the person completes the value. */
 export interface Remedy {
@@ -15,6 +16,8 @@ export interface Remedy {
 /** A problem or a warning. A reply of version 0.9 or older has `choices` in place of `remedies`, and no `text`. */
 export interface Finding {
   readonly line?: number | undefined;
+  readonly code?: string;
+  readonly facts?: Readonly<Record<string, unknown>>;
   readonly text?: string;
   readonly problem?: string;
   readonly warning?: string;
@@ -31,6 +34,14 @@ export interface Question extends Finding {
 export interface FileChoices {
   readonly parameters: readonly (readonly [name: string, value: string])[];
   readonly questions: readonly Question[];
+}
+
+/** The words of a finding for staff. A refusal by the market is worded as it is in the office's forms. */
+export function findingText({ code, facts = {}, text, problem, warning }: Finding): string {
+  const message = text ?? problem ?? warning ?? "";
+  // The forms' wording of `stock-changed` is about a dialog, whereas an import has its own.
+  const isRefusal = code === "market-refusal" && facts.reason !== "stock-changed";
+  return isRefusal ? userFacingErrorMessage({ ...facts, message }) : message;
 }
 
 /** The remedies of a finding that answer a question. Each has a value of the form `ID=VALUE`. */

@@ -1,6 +1,13 @@
 /** Shows the questions, problems and warnings about a file. Every remedy of a finding is a control beside it. */
 import type { ComponentChildren, JSX } from "preact";
-import { answersOf, type Finding, type Question, type Remedy, withAnswer } from "../model/file-choices.ts";
+import {
+  answersOf,
+  type Finding,
+  findingText,
+  type Question,
+  type Remedy,
+  withAnswer,
+} from "../model/file-choices.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section, Select } from "../shared/parts.tsx";
 import type { FilePreview } from "./file-preview.ts";
@@ -13,7 +20,6 @@ export interface Controls {
   readonly location?: readonly string[];
 }
 
-export const findingText = ({ text, problem, warning }: Finding): string => text ?? problem ?? warning ?? "";
 const withLine = (finding: Finding): string =>
   (finding.line === undefined ? "" : `Line ${finding.line}: `) + findingText(finding);
 const remedyLabel = ({ label, units }: Remedy): string =>

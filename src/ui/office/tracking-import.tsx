@@ -1,9 +1,10 @@
 /** Imports a spreadsheet of order numbers and tracking numbers, and marks those orders as shipped after a preview. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { findingText } from "../model/file-choices.ts";
 import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
-import { FileField, FindingList, findingText, Remedies, ReviewedFile } from "./file-findings.tsx";
+import { FileField, FindingList, Remedies, ReviewedFile } from "./file-findings.tsx";
 import { useFilePreview } from "./file-preview.ts";
 import { type Api, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";

@@ -6,7 +6,8 @@ import { dayMs } from "../../../lib/iso-time.ts";
 
 /**
  * A marker appended to a numeric cell, to show that its decimal mark is certainly a point. The cell's display format
- * follows the marker: nothing, a currency, or `date`. XML forbids this character, so no text cell contains it.
+ * follows the marker: nothing, a currency, `date`, or for a code `#` and the stored integer. XML forbids this
+ * character, so no text cell contains it.
  */
 const numberMarker = "\uffff";
 
@@ -32,8 +33,15 @@ export function numberCell(stored: string, currency = "", hasTwoDecimals = false
 export const scientificCell = (stored: string): string =>
   Number(stored).toExponential().toUpperCase() + numberMarker;
 
+/** Converts an integer that its format shows as a code, such as `A-017`, to the text of a CSV cell. */
+export const codeCell = (shown: string, integer: string): string =>
+  shown === integer.padStart(shown.length, "0") ? shown : `${shown}${numberMarker}#${integer}`;
+
+/** Returns the integer that a cell of `codeCell` stores. Any other cell is returned as it is. */
+export const withoutCodeFormat = (cell: string): string => /\uffff#(\d+)$/.exec(cell)?.[1] ?? cell;
+
 export const withoutNumberMarker = (cell: string): string =>
-  cell.includes(numberMarker) ? cell.replace(/\uffff.{0,4}$/, "") : cell;
+  cell.includes(numberMarker) ? cell.replace(/\uffff(?:.{0,4}|#\d+)$/, "") : cell;
 
 /** Returns a number cell's display format: a currency symbol, `date`, or an empty string. */
 export const displayFormatOf = (cell: string): string => cell.slice(withoutNumberMarker(cell).length + 1);

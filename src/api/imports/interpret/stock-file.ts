@@ -48,54 +48,60 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
   const table = await findItemTable(bytes, options);
   if (table instanceof Finding) return table;
   const { header } = table;
-  const own = quantityPlaces(header);
+  const byHeadings = quantityPlaces(header);
   const isNamed = namedColumns.has("quantity");
   const wrong = headerProblem(withQuantityAt(header, undefined), currency, namedColumns);
   if (wrong !== undefined) return wrong.at(header.line).offering(header.headings);
-  const places = isNamed ? own.map((i) => [i]) : await findCandidatePlaces(table, options);
-  const all = await compareCandidates(table, places, options);
+  const places = isNamed ? byHeadings.map((i) => [i]) : await findCandidatePlaces(table, options);
+  const candidates = await compareCandidates(table, places, options);
   const { line, headings } = header;
-  if (all[0] === undefined)
+  if (candidates[0] === undefined)
     return finding.missingColumn`None of ${{ headings }} seems to have numbers of units. Fill them in, or choose their column with ${useColumn("quantity")}.`
       .at(line)
       .offering(headings);
 
-  const chosen = all.find((one) => candidateName(one, header) === answers.get("quantity"));
-  const isDoubtful = areRivals(kind, header, all) || mayAllBeWrong(all.map(({ heading }) => heading));
-  const isOpen = !chosen && !isNamed && (answers.has("quantity") || isDoubtful);
-  const possible = chosen ? [chosen] : all;
-  const distinct = isOpen ? possible : possible.slice(0, 1);
-  const first = chosen ?? all[0];
-  const [hidden] = unanswered(job, [hiddenUnitsQuestion(job, table, distinct)]);
-  const possibleHeadings = possible.map(({ heading }) => heading);
+  const chosen = candidates.find((one) => candidateName(one, header) === answers.get("quantity"));
+  const isDoubtful =
+    areRivals(kind, header, candidates) || mayAllBeWrong(candidates.map(({ heading }) => heading));
+  const asksQuantity = !chosen && !isNamed && (answers.has("quantity") || isDoubtful);
+  const remaining = chosen ? [chosen] : candidates;
+  const toRead = asksQuantity ? remaining : remaining.slice(0, 1);
+  const first = chosen ?? candidates[0];
+  const [hidden] = unanswered(job, [hiddenUnitsQuestion(job, table, toRead)]);
+  const remainingHeadings = remaining.map(({ heading }) => heading);
   const questions = unanswered(job, [
     hidden,
-    isOpen ? quantityQuestion(kind, header, all) : otherJobQuestion(kind, table, possibleHeadings),
-    isOpen || hidden ? undefined : await unitsQuestion(table, first.places, options),
-    kind === "count" && !isOpen && !isNamed && first.places[0] === own[0]
+    asksQuantity
+      ? quantityQuestion(kind, header, candidates)
+      : otherJobQuestion(kind, table, remainingHeadings),
+    asksQuantity || hidden ? undefined : await unitsQuestion(table, first.places, options),
+    kind === "count" && !asksQuantity && !isNamed && first.places[0] === byHeadings[0]
       ? await editedOnHandQuestion(table, first)
       : undefined,
   ]);
 
   const read = (rows: FoundTable<TableHeader>, { places: [place], heading }: QuantityCandidate) => {
-    const isOwn = place === own[0];
+    const isByHeadings = place === byHeadings[0];
     // Naming a column confirms that it counts single units. It also turns off what a shop's format knows about it.
-    const names = header.shop ? !isOwn : isOpen || chosen !== undefined;
-    const named = names ? new Map(namedColumns).set("quantity", heading) : namedColumns;
+    const namesColumn = header.shop ? !isByHeadings : asksQuantity || chosen !== undefined;
+    const named = namesColumn ? new Map(namedColumns).set("quantity", heading) : namedColumns;
     const changed = {
-      ...(isOwn ? rows.header : withQuantityAt(rows.header, place)),
-      mayBeYesNo: header.mayBeYesNo && !names,
+      ...(isByHeadings ? rows.header : withQuantityAt(rows.header, place)),
+      mayBeYesNo: header.mayBeYesNo && !namesColumn,
     };
     return readItemTable({ ...rows, header: changed }, { ...options, namedColumns: named });
   };
   const tables = hidden ? [table, withoutHiddenRows(table)] : [table];
   return {
     questions: [...questions, ...(await siteProblems(table, places.flat(), options))],
-    readings: tables.flatMap((rows) => distinct.map((candidate) => () => read(rows, candidate))),
+    readings: tables.flatMap((rows) => toRead.map((candidate) => () => read(rows, candidate))),
   };
 }
 
-/** Whether columns that agree need a confirmation: a lone `Cartons`, or the sizes `S`, `M` and `L` with 6 each. */
+/**
+ * Whether to ask for the quantity's column although all candidates have the same numbers, because no heading suggests
+ * single units. Examples are a lone `Cartons`, and the sizes `S`, `M` and `L` with 6 each.
+ */
 const mayAllBeWrong = (headings: readonly string[]): boolean =>
   headings.every((one) => isPlaceHeading(one) || saysOtherUnits(one)) ||
   (headings.length > 1 && !headings.some(suggestsUnits));

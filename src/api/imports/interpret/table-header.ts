@@ -18,7 +18,7 @@ import { findHeadingIndexes, type UserColumnMapping, useColumn } from "./columns
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends ColumnChoice, HeadingRow {
-  /** The per-location quantity columns, each with its location, index and heading. */
+  /** The quantity columns of single locations, such as `on hand @ north`. `place` is the column's index. */
   readonly stores: readonly (LocationInImportFile & { readonly place: number; readonly heading: string })[];
   /** The filled cells above the headings. */
   readonly titles: readonly string[];
@@ -52,10 +52,11 @@ function findHeader(
   isSheet: boolean,
   job: Job,
 ): TableHeader | Finding {
+  // Both are true for `job=receive`. A request with only `delivery` is a delivery, but may edit the items too.
   const isDelivery = job.kind === "receive";
-  const isStock = isStockJob(job);
+  const changesOnlyStock = isStockJob(job);
   const meaningOf = createHeadingRecognizer(currency);
-  const adjust = isStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
+  const adjust = changesOnlyStock ? meaningsInStockFile : isDelivery ? meaningsInDelivery : undefined;
   const meaningsOf = (headings: readonly string[]) =>
     adjust?.(headings, headings.map(meaningOf), named) ?? headings.map(meaningOf);
   let widest: readonly string[] = [];
@@ -82,12 +83,16 @@ function findHeader(
       rows.push(row.cells) === sampleRowCount
     )
       break;
-  // A list of stocks becomes a delivery by a further column, such as `Received`. It is then a plain table.
-  const hasDelivered = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
-  const shop = hasDelivered ? undefined : detectShopFormat(headings, named);
-  // If the user named a quantity column, the per-location quantity columns are ignored.
+  // Staff may add a column such as `Received` to a shop platform's export. The platform's format would read its own
+  // quantities instead, so such a file is read as a plain table.
+  const hasDeliveredColumn = isDelivery && (named.has("quantity") || headings.some(isDeliveredHeading));
+  const shop = hasDeliveredColumn ? undefined : detectShopFormat(headings, named);
+  // If the user named a quantity column, the per-location quantity columns are ignored. So they are beside a column
+  // of delivered units, unless the job can ask which to read.
   const stores =
-    named.has("quantity") || (hasDelivered && !isStock) ? [] : findLocationColumns(headings, shop);
+    named.has("quantity") || (hasDeliveredColumn && !changesOnlyStock)
+      ? []
+      : findLocationColumns(headings, shop);
   const meanings = meaningsOf(headings);
   for (const { place } of stores) meanings[place] = undefined;
   const optionPlace = shop ? undefined : findBareOptionColumn({ headings, meanings, rows }, named);
@@ -99,7 +104,7 @@ function findHeader(
   }
   const known = shop && knownColumnIndexes(shop, named);
   let choice = chooseColumns({ headings, meanings, rows }, others, known);
-  if (choice instanceof Finding && isStock) {
+  if (choice instanceof Finding && changesOnlyStock) {
     // A barcode beside an item number is only a label, which must not name another item.
     const rest = meanings.map((meaning, i) => (isBarcodeHeading(headings[i] ?? "") ? undefined : meaning));
     choice = chooseColumns({ headings, meanings: rest, rows }, others, known);
@@ -108,7 +113,7 @@ function findHeader(
   const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
   const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
   const restrictions =
-    isDelivery || isStock || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
+    isDelivery || changesOnlyStock || shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
   return {
     ...best,
     ...choice,
@@ -128,6 +133,8 @@ export const itemTables = (currency: string, named: UserColumnMapping, job: Job)
   findHeader: (start, isSheet) => findHeader(start, currency, named, isSheet, job),
   score: ({ shop, columns, stores }) => (shop === undefined ? Math.min(2, columns.size + stores.length) : 3),
   needsOneSheet: true,
+  // Without this column, an export's unedited values would undo the changes that were made since.
+  internalHeading: "as exported",
 });
 
 /**

@@ -116,7 +116,10 @@ export class ImportLocations {
    * Finds a location that the file names, or adds it if it is new. Returns a finding if neither is possible.
    * `isInCell`: whether a column of locations has the name, and not a heading.
    */
-  findOrAdd({ name: given, sells = true }: LocationInImportFile, isInCell = false): LocationDefinition | Finding {
+  findOrAdd(
+    { name: given, sells = true }: LocationInImportFile,
+    isInCell = false,
+  ): LocationDefinition | Finding {
     const known = this.find(given);
     if (known?.sells && !sells)
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;

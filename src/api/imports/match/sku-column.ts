@@ -41,7 +41,8 @@ export async function skuColumnQuestion(
     const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
     if (skus.length === 0) return;
     const known = new Set((await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku));
-    for (const [i, column] of columns.entries()) column.count += rows.filter((row) => known.has(row[i])).length;
+    for (const [i, column] of columns.entries())
+      column.count += rows.filter((row) => known.has(row[i])).length;
   };
   let left = lines?.size ?? importLimits.rowsSearchedForSkus;
   for (const record of dataRecords(bytes, encoding, header)) {
@@ -52,9 +53,7 @@ export async function skuColumnQuestion(
     if (batch.length === importLimits.rowsPerComparison) await searchBatch();
   }
   await searchBatch();
-  const [best, ...others] = columns
-    .filter(({ count }) => count > 0)
-    .sort((a, b) => b.count - a.count);
+  const [best, ...others] = columns.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count);
   if (best === undefined) return undefined;
   const { place, count } = best;
   const alternatives = others.map((other) => useColumnAt("sku", other.place, headings));

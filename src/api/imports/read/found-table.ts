@@ -27,6 +27,8 @@ export interface TableKind<Header> {
   score(header: Header): number;
   /** Whether the user must choose between equally likely sheets. Otherwise the first is read, with a warning. */
   readonly needsOneSheet: boolean;
+  /** The heading of a column that is not meant for people. It is read even if hidden columns are skipped. */
+  readonly internalHeading?: string;
 }
 
 export interface FoundTable<Header = HeadingRow> {
@@ -91,7 +93,10 @@ async function findSheet<Header extends HeadingRow>(
   const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
   for (const sheet of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
-    const bytes = answers.get("hidden-columns") === "skip" ? await withoutHiddenColumns(sheet) : sheet.bytes;
+    const bytes =
+      answers.get("hidden-columns") === "skip"
+        ? await withoutHiddenColumns(sheet, kind.internalHeading)
+        : sheet.bytes;
     tables.push({ sheet, table: findTableInText(bytes, utf8Encoding, kind, true) });
     await setImmediate();
   }
@@ -114,10 +119,15 @@ async function findSheet<Header extends HeadingRow>(
 }
 
 /** Returns the sheet's text with the cells of its hidden columns emptied, so that all others keep their numbers. */
-async function withoutHiddenColumns({ bytes, hiddenColumns }: SheetText): Promise<Uint8Array> {
+async function withoutHiddenColumns(
+  { bytes, hiddenColumns }: SheetText,
+  keptHeading?: string,
+): Promise<Uint8Array> {
+  const emptied = new Set(hiddenColumns);
   const lines: string[] = [];
   for (const { cells } of readRecords(decodeText(bytes, utf8Encoding), ",")) {
-    const shown = cells.map((cell, i) => (hiddenColumns.has(i) ? "" : quoteCsvCell(cell)));
+    if (keptHeading !== undefined) emptied.delete(cells.indexOf(keptHeading));
+    const shown = cells.map((cell, i) => (emptied.has(i) ? "" : quoteCsvCell(cell)));
     if (lines.push(shown.join()) % importLimits.rowsPerComparison === 0) await setImmediate();
   }
   return Buffer.from(lines.join("\n"));

@@ -13,7 +13,7 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
-import type { Finding, Phrase } from "../../imports/findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../../imports/findings/finding.ts";
 import { commandOf, flagOf } from "../../imports/findings/remedies.ts";
 
 const remedySchema = namedSchema(
@@ -93,6 +93,14 @@ export const fileRefusedError: ErrorKind = {
   meaning: "The file cannot be imported. `problems` says why.",
   facts: { problemCount: integer, problems: array(problemSchema) },
 };
+
+/** The finding has the refusal's reason and facts, so that a screen can word it in the terms of its own forms. */
+export function marketRefusalFinding({ reason, message, facts = {} }: Problem): Finding {
+  const values = Object.entries(facts).flatMap(([name, value]) =>
+    typeof value === "object" ? [] : [[name, value] as const],
+  );
+  return finding.marketRefusal`${{ ...phrase`${message}`, facts: { ...Object.fromEntries(values), reason } }}`;
+}
 
 function showData({ code, details }: Finding, { text, facts, remedies }: Phrase): object {
   const answers = details.choices?.map(({ answer, ...shown }) => ({

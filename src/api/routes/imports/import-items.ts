@@ -29,7 +29,7 @@ import {
   notImportedProblem,
   submitImport,
 } from "../../imports/submit/import-submission.ts";
-import { fileRefusedProblem } from "./finding-replies.ts";
+import { fileRefusedProblem, marketRefusalFinding } from "./finding-replies.ts";
 import type { ImportOptions } from "./import-parameters.ts";
 import { jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
@@ -108,7 +108,7 @@ export class ItemImporter {
       if (name && result.status < 500 && (await readDelivery(await TableReads.open(context), name)))
         return this.#importFile(http, bytes, options);
       if (dryRun && result.reason.startsWith("import-")) findings.addUrgent([dryRunInterrupted]);
-      else if (dryRun && isCausedByFile(result)) findings.add(finding.marketRefusal`${result.message}`);
+      else if (dryRun && isCausedByFile(result)) findings.add(marketRefusalFinding(result));
       else return respondProblem(http, result);
     }
     const headers = result === undefined || typeof result === "object" ? [] : addPositionHeader([], result);

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import type { Remedy } from "../../imports/findings/finding.ts";
-import { allItems, importSuccessfully, postImport } from "./import.test-support.ts";
+import { readRecords } from "../../imports/read/table-records.ts";
+import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
+import { allItems, exportItemsText, importSuccessfully } from "./import.test-support.ts";
 
 interface Shown {
   readonly code: string;
@@ -26,9 +28,13 @@ async function openShop(t: TestContext) {
     world,
     "name,sku,size,price,quantity,unit\nShirt,SH-S,S,10,10,\nShirt,SH-L,L,10,10,\nTea,TEA,,12.90,10,kg",
   );
-  const dryRun = async (file: string, query: string) => {
-    const { body } = await postImport(world, file, `?dryRun=true&${query}`);
-    return (body.data ?? body.error) as unknown as DryRun;
+  const dryRun = async (file: string | Uint8Array, query: string) => {
+    const response = await fetch(`${world.url}/stocks/import?dryRun=true&${query}`, {
+      method: "POST",
+      body: file,
+    });
+    const body = JSON.parse(await response.text());
+    return (body.data ?? body.error) as DryRun;
   };
   /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
   async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
@@ -105,6 +111,35 @@ test("a count that was typed under an export's `on hand read-only` can be read",
     await follow(file, "job=count", "edited-on-hand", "quantity=on hand read-only"),
     [10, 10, 9],
   );
+});
+
+test("an export whose hidden columns are skipped does not undo a price that was changed since", async (t) => {
+  const { world, dryRun } = await openShop(t);
+  const rows = Array.from(readRecords([await exportItemsText(world)], ","), ({ cells }) => cells);
+  await importSuccessfully(world, "sku,price\nTEA,15");
+  const columns = ["topic", "as exported"].map((heading) => {
+    const number = (rows[0]?.indexOf(heading) ?? 0) + 1;
+    return `<col min="${number}" max="${number}" hidden="1"/>`;
+  });
+  const Items = sheetXml(rows).replace("<sheetData>", `<cols>${columns.join("")}</cols>$&`);
+  const { problems, preview } = await dryRun(
+    buildWorkbook({ Items }),
+    "job=edit&ask=true&answer=hidden-columns=skip",
+  );
+  assert.deepEqual([problems, preview], [[], []]);
+});
+
+test("a sku that a workbook shows with a prefix names its item", async (t) => {
+  const { world, dryRun } = await openShop(t);
+  await importSuccessfully(world, "name,sku,price,quantity\nJar,A-007,1,1");
+  const file = buildWorkbook({
+    Items: sheetXml([
+      ["sku", "qty"],
+      [['s="6"', "7"], "2"],
+    ]),
+  });
+  const { preview } = await dryRun(file, `${receive}&ask=true`);
+  assert.partialDeepStrictEqual(preview, [{ name: "Jar", before: 1, after: 3 }]);
 });
 
 test("a count sheet comes back without a question or warning", async (t) => {

@@ -297,3 +297,18 @@ test("a parcel whose tracking number has lost its leading zeros is not shipped a
   assert.match((await send("order,line,quantity,tracking\n0,0,1,123")).problems[0].problem, /leading zeros/);
   assert.deepEqual(await parcels(), ["00123", "", "", ""]);
 });
+
+test("an order number that a workbook shows with a prefix is read, and a tracking number is read as shown", async (t) => {
+  const { send, error, parcels } = await shopWithOrders(t);
+  const code = (stored: string) => ['s="6"', stored] as const;
+  await send(
+    buildWorkbook({
+      Labels: sheetXml([
+        ["order", "tracking"],
+        [code("2"), code("81")],
+      ]),
+    }),
+  );
+  assert.match(await error("order,tracking\nA-003,B1"), /is not an order number/);
+  assert.deepEqual(await parcels(), ["", "", "A-081", ""]);
+});

@@ -2,6 +2,7 @@
 
 import { cellText } from "../../cells/cell-text.ts";
 import { readInteger } from "../../cells/numbers.ts";
+import { withoutCodeFormat } from "../../cells/workbook-cells.ts";
 import { noPattern, yesPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import { headingKey } from "../columns/heading-meaning.ts";
@@ -29,8 +30,9 @@ export function candidateColumns(column: ParcelColumn, headings: readonly string
   return headingPatterns[column].flatMap((pattern) => keys.flatMap((key, i) => (pattern.test(key) ? i : [])));
 }
 
+/** A workbook may show the order 17 as `ORD-0017`. A text with such a prefix may be another system's number. */
 export const readOrderNumber = (cell: string): number | undefined =>
-  readInteger(cellText(cell).replace(/^#\s*/, ""));
+  readInteger(cellText(withoutCodeFormat(cell)).replace(/^#\s*/, ""));
 
 /**
  * Returns the index of each column, or a finding. A less preferred column is no rival if none of its cells can

@@ -38,13 +38,13 @@ export interface ParcelRow {
   readonly order: OrderNumber;
   readonly tracking: string;
   readonly location?: string;
-  /** The cell of the export that lists the shelves of the row's units. */
+  /** The cell under `parts` in Bazaar's export for labels. It says from which locations the units are picked. */
   readonly parts?: string;
-  /** If absent, the row covers all of the order's unshipped units. */
+  /** `line` is the index of a line of the order. If absent, the row covers all of the order's unshipped units. */
   readonly units?: { readonly line: number; readonly quantity: number };
-  /** The names and skus that a row with a line has, in any columns. */
+  /** The names and skus that a row with an order's line has, in any columns. */
   readonly items?: readonly string[];
-  /** The quantity of a row without a line. It must agree with what the order has left. */
+  /** The quantity of a row without an order's line. It must agree with what the order has left. */
   readonly total?: number;
   readonly isVoid: boolean;
 }

@@ -1,6 +1,7 @@
 /** Converts the sheets of a workbook to CSV, cell by cell. This can take seconds, so it runs in a worker thread. */
 import { isErrorValue } from "../../cells/cell-text.ts";
 import {
+  codeCell,
   dateCell,
   numberCell,
   quoteCsvCell,
@@ -108,7 +109,7 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
   // kept their digits.
   if (isScientific && /^\d{1,6}0+$/.test(number)) return scientificCell(value);
-  return codeTexts && /^\d+$/.test(number) ? formatCode(number, codeTexts) : number;
+  return codeTexts && /^\d+$/.test(number) ? codeCell(formatCode(number, codeTexts), number) : number;
 }
 
 class SheetWriter {

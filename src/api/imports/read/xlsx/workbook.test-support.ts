@@ -22,7 +22,8 @@ export function sheetXml(rows: readonly (readonly Cell[])[]): string {
 
 /**
  * Builds an .xlsx file from the XML of its sheets. Cell style 1 pads numbers with zeros, style 2 shows them as dates,
- * style 3 as yen, style 4 with an exponent, and style 5 with two decimals. `states` has the sheets' attribute `state`.
+ * style 3 as yen, style 4 with an exponent, style 5 with two decimals, and style 6 as a code such as `A-007`.
+ * `states` has the sheets' attribute `state`.
  */
 export function buildWorkbook(
   sheets: Readonly<Record<string, string>>,
@@ -39,7 +40,7 @@ export function buildWorkbook(
     "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relationshipsNamespace}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relationshipsNamespace}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
     "xl/sharedStrings.xml": `<sst>${strings}</sst>`,
     "xl/styles.xml":
-      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/><xf numFmtId="11"/><xf numFmtId="2"/></cellXfs></styleSheet>',
+      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/><numFmt numFmtId="166" formatCode="&quot;A-&quot;000"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/><xf numFmtId="11"/><xf numFmtId="2"/><xf numFmtId="166"/></cellXfs></styleSheet>',
     ...Object.fromEntries(Object.values(sheets).map((xml, i) => [`xl/worksheets/${i + 1}.xml`, xml])),
   };
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, Buffer.from(xml)])));
