@@ -16,6 +16,9 @@ import {
   saysStock,
   suggestsUnits,
 } from "./columns/stock-headings.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { discardWarning } from "./item-names.ts";
+import type { CellByHeading } from "./shops/shop-format.ts";
 import { namesItem } from "./stock-rows.ts";
 import { isExport, quantityPlaces, type TableHeader } from "./table-header.ts";
 import { detectTableLayout } from "./table-layout.ts";
@@ -24,6 +27,8 @@ export interface QuantityCandidate {
   /** The index of one column, or those of all columns that each have the quantity at one location. */
   readonly places: readonly number[];
   readonly heading: string;
+  /** Describes the quantity if a shop platform's format calculates other numbers than the column has. */
+  calculatedAs?: string;
   units: number;
   /** The part of `units` that is in hidden rows. Undefined if those rows have nothing in this column. */
   hiddenUnits?: number;
@@ -60,7 +65,11 @@ export async function findCandidatePlaces(
     }
   });
   const own = quantityPlaces(header);
-  const ofShop = [...Object.values(shop?.format.columns ?? {}), shop?.format.committed ?? []].flat();
+  const ofShop = [
+    ...Object.values(shop?.format.columns ?? {}),
+    shop?.format.committed ?? [],
+    "Handle",
+  ].flat();
   const taken = new Set([
     ...[...own, ...columns.values(), ...detectTableLayout(header).places],
     ...ofShop.map((one) => shop?.placeOf(one)),
@@ -89,6 +98,18 @@ export async function findCandidatePlaces(
   return [...(hasOwn ? [own] : []), ...others.map((i) => [i])];
 }
 
+/** Returns the quantity that a shop platform's format calculates for a row in place of the cell at `place`. */
+function calculatedUnits(
+  { shop, columns }: TableHeader,
+  cells: readonly string[],
+  place = -1,
+): number | undefined {
+  if (shop?.format.calculatedQuantity === undefined || place !== columns.get("quantity")) return undefined;
+  const cellAt = (i = -1): string => cellText(cells[i] ?? "");
+  const row: CellByHeading = (...headings) => cellAt(headings.map(shop.placeOf).find((i) => i !== undefined));
+  return unitsIn(shop.format.values?.quantity?.(cellAt(place), row, discardWarning) ?? "");
+}
+
 function moneyIn(cell = ""): number {
   const amount = readNumber(stripNumberFormatting(cellText(cell)).number, { mark: ".", decimals: 6 });
   return typeof amount === "number" ? amount / 1e6 : 0;
@@ -101,7 +122,11 @@ function moneyIn(cell = ""): number {
 export async function compareCandidates(
   { bytes, encoding, header, sheet }: FoundTable<TableHeader>,
   columns: readonly (readonly number[])[],
-  { job, decimalMark }: { readonly job: Job; readonly decimalMark?: DecimalMark },
+  {
+    job,
+    decimalMark,
+    namedColumns,
+  }: { readonly job: Job; readonly decimalMark?: DecimalMark; readonly namedColumns?: UserColumnMapping },
 ): Promise<readonly QuantityCandidate[]> {
   const { headings } = header;
   const all = columns.slice(0, candidatesMax).map(
@@ -127,10 +152,15 @@ export async function compareCandidates(
       const values = one.places.map((i) =>
         cells[i] ? (unitsIn(cells[i], decimalMark) ?? cells[i]) : job.kind === "receive" ? 0 : "",
       );
-      const units = values.reduce<number>(
+      const listed = values.reduce<number>(
         (sum, value) => sum + (typeof value === "number" ? Math.max(value, 0) : 0),
         0,
       );
+      const calculated = namedColumns?.has("quantity")
+        ? undefined
+        : calculatedUnits(header, cells, one.places[0]);
+      const units = Math.max(calculated ?? listed, 0);
+      if (units !== listed) one.calculatedAs = header.shop?.format.calculatedQuantity ?? "";
       row.set(one, values.join());
       one.units += units;
       if (sheet?.hiddenLines.has(line) && one.places.some((i) => cells[i]))

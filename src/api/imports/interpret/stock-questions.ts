@@ -19,10 +19,8 @@ import {
   saysDelivered,
   saysStock,
 } from "./columns/stock-headings.ts";
-import type { QuantityCandidate } from "./quantity-candidates.ts";
-import { candidatesMax } from "./quantity-candidates.ts";
-import type { TableHeader } from "./table-header.ts";
-import { isExport } from "./table-header.ts";
+import { candidatesMax, type QuantityCandidate } from "./quantity-candidates.ts";
+import { isExport, type TableHeader } from "./table-header.ts";
 
 type StockJob = "receive" | "count";
 
@@ -70,7 +68,7 @@ export function quantityQuestion(
     const name = candidateName(one, header);
     const numbered = `${one.heading.slice(0, 100).replace(/\s+/g, " ")} (column ${name})`.trim();
     const label = name === "@" ? "The locations' columns" : name === one.heading ? name : numbered;
-    return { answer: `quantity=${name}`, label, units: one.units };
+    return { answer: `quantity=${name}`, label: one.calculatedAs ?? label, units: one.units };
   });
   const totals = choices.map(({ label, units }) => `${JSON.stringify(label)} has ${formatUnits(units)}`);
   const read = `${formatUnits(choices[0]?.units ?? 0)} from ${JSON.stringify(choices[0]?.label)}`;

@@ -1,8 +1,7 @@
 /** Finds the heading row of a table of items, and decides what its columns mean. */
 
 import { Finding, finding } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
-import { isStockJob } from "../findings/job.ts";
+import { isStockJob, type Job } from "../findings/job.ts";
 import type { TableKind } from "../read/found-table.ts";
 import { findHeadingRow, type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
 import { readRecords } from "../read/table-records.ts";

@@ -1,8 +1,7 @@
 /** Finds the rows of a delivery or count whose cells name different items, such as one item's sku and another's name. */
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import type { Phrase } from "../findings/finding.ts";
-import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";

@@ -1,10 +1,8 @@
 /** The questions that an import asks the market about its items. Each rejects with `TableUnavailable` if it gets no answer. */
 
-import type { FoundSource } from "../../../features/imports/sources.ts";
-import { foundSource } from "../../../features/imports/sources.ts";
+import { type FoundSource, foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
-import { itemsTable } from "../../../market/tables/rows.ts";
+import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
 import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";

@@ -2,11 +2,9 @@
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
-import { unanswered } from "../findings/job.ts";
+import { type Job, unanswered } from "../findings/job.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { optionsLabel } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
 import { repairAdvice } from "../read/hidden-parts.ts";
 import { hasOptionsOf, isSameName, productNameOf, statedOptionsOf } from "./item-likeness.ts";
 import type { CandidateItems } from "./source-lookup.ts";

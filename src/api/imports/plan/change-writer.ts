@@ -1,7 +1,6 @@
 /** Encodes the planned changes into the parts of an import, in an order in which a bundle follows its components. */
 import { setImmediate } from "node:timers/promises";
-import type { ImportRow } from "../../../features/imports/import-rows.ts";
-import { importRow } from "../../../features/imports/import-rows.ts";
+import { type ImportRow, importRow } from "../../../features/imports/import-rows.ts";
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import { stockAt } from "../../../market/items/item-stock.ts";

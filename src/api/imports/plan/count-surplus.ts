@@ -7,8 +7,7 @@ import { defaultLocation, onHand, stockAt } from "../../../market/items/item-sto
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { nameLocation, without } from "../findings/remedies.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { countedExportAdvice, type StockChange } from "./stock-comparison.ts";
 
 /** `hasLocation`: whether the user or a heading has said that the row's `quantity` is only that at `default`. */

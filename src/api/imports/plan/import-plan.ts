@@ -6,27 +6,22 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { foldName } from "../../../market/values/names.ts";
-import type { Phrase } from "../findings/finding.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
 import { isEditWithCount } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { useJob } from "../findings/remedies.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
 import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import type { TitleCorrections } from "../match/corrected-titles.ts";
-import { TitleCorrectionDetector } from "../match/corrected-titles.ts";
+import { TitleCorrectionDetector, type TitleCorrections } from "../match/corrected-titles.ts";
 import { binsAdvice, ImportLocations } from "../match/import-locations.ts";
 import { itemConflictQuestion } from "../match/item-conflicts.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
-import type { CandidateItems } from "../match/source-lookup.ts";
-import { lookUpCandidates } from "../match/source-lookup.ts";
+import { type CandidateItems, lookUpCandidates } from "../match/source-lookup.ts";
 import { yieldPoint } from "../read/data-records.ts";
-import type { PlannedRow } from "./change-writer.ts";
-import { ChangeWriter } from "./change-writer.ts";
+import { ChangeWriter, type PlannedRow } from "./change-writer.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
 import { CountTally, hasCount } from "./count-tally.ts";
 import { DeliveryTally } from "./delivery-tally.ts";
@@ -37,13 +32,11 @@ import {
   scientificNotationSkuWarning,
   skippedRow,
 } from "./item-comparison.ts";
-import type { ListedChange } from "./listed-change.ts";
-import { ChangePreview, toListedChange } from "./listed-change.ts";
+import { ChangePreview, type ListedChange, toListedChange } from "./listed-change.ts";
 import { RenamedLocationDetector } from "./renamed-locations.ts";
 import { RowComparer } from "./row-comparer.ts";
 import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
-import type { RowSurvey } from "./stock-warnings.ts";
-import { fileWarnings } from "./stock-warnings.ts";
+import { fileWarnings, type RowSurvey } from "./stock-warnings.ts";
 
 export interface PlanOptions
   extends Pick<ComparisonOptions, "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "recognized"> {

@@ -21,13 +21,11 @@ import {
   mayBeConvertedFrom,
   scientificNotationCodes,
 } from "../cells/spoiled-codes.ts";
-import type { Phrase } from "../findings/finding.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { isStockJob } from "../findings/job.ts";
 import { byInterface, skipUnknown } from "../findings/remedies.ts";
 import { comparableText, type TextField } from "../interpret/columns/exported-item.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
 import type { TitleCorrections } from "../match/corrected-titles.ts";

@@ -3,8 +3,7 @@
  */
 
 import { parseIsoTime } from "../../../lib/iso-time.ts";
-import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
-import { salePeriodProblem } from "../../../market/items/item-terms.ts";
+import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../../market/items/item-terms.ts";
 import { type TermName, termDeclarations, termNames } from "../../../market/items/term-declarations.ts";
 import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";

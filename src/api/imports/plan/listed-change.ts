@@ -4,8 +4,7 @@ import { defaultLocation, onHand, stockAt } from "../../../market/items/item-sto
 import type { TermName } from "../../../market/items/term-declarations.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { TextField } from "../interpret/columns/exported-item.ts";
-import type { LinkColumn } from "../interpret/columns/link-columns.ts";
-import { formatLinkCell, formatPairsCell } from "../interpret/columns/link-columns.ts";
+import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
 import type { ItemDifference } from "./item-comparison.ts";
 import type { LinksChange } from "./link-comparison.ts";
 

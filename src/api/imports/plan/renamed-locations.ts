@@ -2,8 +2,7 @@ import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../mark
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { nameLocation, unworded, useNewLocation, useSameLocation } from "../findings/remedies.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { emptyingAdvice } from "../match/import-locations.ts";
 import type { StockChange } from "./stock-comparison.ts";

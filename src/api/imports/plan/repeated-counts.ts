@@ -4,8 +4,7 @@
  */
 
 import { totalHintPattern } from "../cells/total-words.ts";
-import type { Choice } from "../findings/finding.ts";
-import { type Finding, finding } from "../findings/finding.ts";
+import { type Choice, type Finding, finding } from "../findings/finding.ts";
 import type { Answers } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 

@@ -11,10 +11,8 @@ import {
 import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { Phrase } from "../findings/finding.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
-import { isEditWithCount } from "../findings/job.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { isEditWithCount, type Job } from "../findings/job.ts";
 import { nameLocation, useJob, without } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";

@@ -1,8 +1,7 @@
 /** Shows findings in replies: each with its sentences for the command line, and with its code, facts and remedies. */
 
 import { present } from "../../../lib/assert.ts";
-import type { ErrorKind, Problem } from "../../http/request/problem.ts";
-import { problem } from "../../http/request/problem.ts";
+import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,

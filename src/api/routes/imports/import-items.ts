@@ -15,10 +15,8 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import type { Problem } from "../../http/request/problem.ts";
-import { malformed, rulesVersionProblem } from "../../http/request/problem.ts";
-import type { Call } from "../../http/route.ts";
-import { actorForCommands } from "../../http/route.ts";
+import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { finding } from "../../imports/findings/finding.ts";
@@ -30,8 +28,7 @@ import {
   submitImport,
 } from "../../imports/submit/import-submission.ts";
 import { fileRefusedProblem, marketRefusalFinding } from "./finding-replies.ts";
-import type { ImportOptions } from "./import-parameters.ts";
-import { jobProblem } from "./import-parameters.ts";
+import { type ImportOptions, jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
 import { buildImportSummary } from "./import-summary.ts";
 import { planImport, readDelivery } from "./plan-import.ts";

@@ -142,6 +142,23 @@ test("a sku that a workbook shows with a prefix names its item", async (t) => {
   assert.partialDeepStrictEqual(preview, [{ name: "Jar", before: 1, after: 3 }]);
 });
 
+test("a choice in Shopify's inventory says which units it applies, and the handle is no choice", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file =
+    "Handle,Title,SKU,Location,Incoming,Committed,Available,On hand\n1097,Tea,TEA,default,0,0,10,6";
+  const [question] = (await dryRun(file, "job=count")).problems;
+  assert.deepEqual(
+    question?.remedies.map(({ label, units }) => [label, units]),
+    [
+      ["On hand, less Shopify's committed and unavailable units", 6],
+      ["Incoming", 0],
+    ],
+  );
+  const { preview, warnings } = await dryRun(file, `job=count&answer=${question?.remedies[0]?.value}`);
+  assert.partialDeepStrictEqual(preview, [{ before: 10, after: 6 }]);
+  assert.ok(warnings.some(({ text }) => text.includes('"Available" does not fit')));
+});
+
 test("a count sheet comes back without a question or warning", async (t) => {
   const { dryRun } = await openShop(t);
   const { problems, warnings } = await dryRun(

@@ -3,8 +3,7 @@
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import { type importSettings, similarRowModes } from "../../../features/imports/operation.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
-import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { field, Invalid, invalid } from "../../http/schemas/reader.ts";
+import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { Answers, Job } from "../../imports/findings/job.ts";
 import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";

@@ -1,8 +1,7 @@
 /** Takes an uploaded file through the stages read, interpret, match and plan. Nothing changes in the market. */
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
-import type { AddedDelivery } from "../../../features/imports/deliveries.ts";
-import { deliveriesTable } from "../../../features/imports/deliveries.ts";
+import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
 import { importSettings } from "../../../features/imports/operation.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
@@ -22,11 +21,9 @@ import { createMarketLookup } from "../../imports/match/market-lookup.ts";
 import { skuColumnQuestion } from "../../imports/match/sku-column.ts";
 import { CountTally } from "../../imports/plan/count-tally.ts";
 import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "../../imports/plan/delivery-tally.ts";
-import type { PlanOptions } from "../../imports/plan/import-plan.ts";
-import { ImportPlan } from "../../imports/plan/import-plan.ts";
+import { ImportPlan, type PlanOptions } from "../../imports/plan/import-plan.ts";
 import { setStockProblem } from "../../imports/plan/stock-warnings.ts";
-import type { ImportOptions } from "./import-parameters.ts";
-import { jobOf } from "./import-parameters.ts";
+import { type ImportOptions, jobOf } from "./import-parameters.ts";
 
 export interface PlannedImport {
   readonly file: ItemFile;

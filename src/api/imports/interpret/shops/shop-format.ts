@@ -111,6 +111,8 @@ export interface ShopFormat {
    * not include those units.
    */
   readonly committed?: readonly string[];
+  /** Says what `values.quantity` reads, if it may calculate the quantity from other columns than its own. */
+  readonly calculatedQuantity?: string;
   /** Set if the platform exports prices with more decimals than it displays, so that the import must round them. */
   readonly roundsPrices?: true;
   /** Removes from a column heading any remark that must be ignored when the heading is matched. */

@@ -4,6 +4,8 @@
  * inventory export has either a column for each location, or a row for each variant and location.
  */
 
+import { finding } from "../../findings/finding.ts";
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { normalizeHeading } from "../columns/heading-meaning.ts";
 import type { ColumnCells } from "../columns/item-columns.ts";
 import { notStockedPattern } from "../columns/item-row.ts";
@@ -81,11 +83,14 @@ export const shopifyProducts: ShopFormat = {
   open: createReader,
 };
 
+const calculatedQuantity = "On hand, less Shopify's committed and unavailable units";
+const calculatedQuantityNote = finding.stockMeaning`The column "Available" does not fit the row, and is ignored. The available quantity is ${calculatedQuantity}.`;
+
 /**
  * Computes the available quantity in a row of Shopify's inventory. Its "On hand" includes units that are sold and not
  * yet shipped, or otherwise unavailable, so those are subtracted.
  */
-function availableQuantity(cell: string, row: CellByHeading): string {
+function availableQuantity(cell: string, row: CellByHeading, note: AddRowWarning): string {
   const state = (name: string): string => row(`${name} (not editable)`, name).replace(notStockedPattern, "");
   const counted = row("On hand (new)") || row("On hand");
   if (counted === "") return state("Available") || cell;
@@ -98,7 +103,10 @@ function availableQuantity(cell: string, row: CellByHeading): string {
   if (unclear !== undefined) return unclear;
   const taken =
     parseIntegerCell(first) + (isDifference ? -parseIntegerCell(second) : parseIntegerCell(second));
-  return String(parseIntegerCell(counted) - taken);
+  const available = parseIntegerCell(counted) - taken;
+  if (state("Available") !== "" && parseIntegerCell(state("Available")) !== available)
+    note(calculatedQuantityNote);
+  return String(available);
 }
 
 const quantityHeadings = [
@@ -122,6 +130,7 @@ export const shopifyInventoryRows: ShopFormat = {
   signs: ["Handle", "Option1 Value|SKU", "Location", quantityHeadings.join("|")],
   columns: { ...itemIdentityColumns, location: ["Location"], quantity: quantityHeadings },
   values: { sku: cleanSku, quantity: availableQuantity },
+  calculatedQuantity,
   committed: ["Committed (not editable)", "Committed"],
 };
 
