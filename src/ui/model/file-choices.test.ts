@@ -20,6 +20,7 @@ test("questions can be answered in any order, but changing an answer drops the l
   assert.deepEqual(shown(answered), ["quantity=A", "rows=add"]);
   assert.deepEqual(shown(withAnswer(answered, 0, "quantity=B")), ["quantity=B"]);
   assert.deepEqual(shown(withParameter(answered, "sheet", "Two")), []);
+  assert.deepEqual(shown(withParameter(answered, "column", "sku=Code")), ["quantity=A"]);
 });
 
 test("the choices in a reply of an older version are a question too", () => {

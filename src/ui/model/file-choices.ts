@@ -66,9 +66,12 @@ export function withParameter(choices: FileChoices, parameter: string, value?: s
   const kept = choices.parameters.filter((each) => !isReplaced(each));
   // These parameters change the headings and numbers that the answers were about.
   const outdatesAnswers = ["column", "sheet", "decimal", "encoding"].includes(parameter);
+  // Another column of skus changes the rows' items, but not which column has their units.
+  const staysValid = ({ id }: Question): boolean =>
+    parameter === "column" && value?.startsWith("sku=") === true && id === "answer quantity";
   return {
     parameters: value === undefined ? kept : [...kept, [parameter, value]],
-    questions: outdatesAnswers ? [] : choices.questions,
+    questions: outdatesAnswers ? choices.questions.filter(staysValid) : choices.questions,
   };
 }
 

@@ -18,6 +18,10 @@ export const findingCodes = {
   "hidden-columns": [all("may ask"), "A column that would be read is hidden."],
   "hidden-sheet": [all("may ask"), "The table is on a hidden sheet."],
   "other-job": [items("asks"), "The title or the headings suggest another job."],
+  "possible-invoice": [
+    items("may ask"),
+    "A column of amounts in the market's currency suggests a supplier's invoice.",
+  ],
   "quantity-column": [stock("asks"), "Several columns may have the quantity."],
   "edited-on-hand": [{ count: "may ask" }, "An export may have the count under `on hand read-only`."],
   "doubtful-units": [stock("asks"), "Rows list packs, or units that did not arrive."],

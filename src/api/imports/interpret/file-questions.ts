@@ -1,7 +1,7 @@
 /** Collects the questions about a file of items, whose columns are chosen by their headings alone. */
 
 import type { DecimalMark } from "../cells/numbers.ts";
-import type { Finding } from "../findings/finding.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
@@ -19,6 +19,13 @@ interface ImportOptions {
   readonly decimalMark?: DecimalMark;
 }
 
+/** Asks about another job that shows only if the headings are read without their currency, as in `Line Total USD`. */
+function possibleInvoiceQuestion(table: FoundTable<TableHeader>, currency: string): Finding | undefined {
+  const headings = table.header.headings.map((heading) => heading.replace(` ${currency}`, ""));
+  const question = otherJobQuestion("edit", { ...table, header: { ...table.header, headings } }, headings);
+  return question && finding.possibleInvoice`${question.words}`.with(question.details);
+}
+
 export async function findFileQuestions(
   table: FoundTable<TableHeader>,
   options: ImportOptions,
@@ -28,7 +35,10 @@ export async function findFileQuestions(
   const job = options.job.kind;
   // Without a quantity, a file that should replace the stock only edits the items.
   if (job !== "receive" && (job !== "count" || own.length === 0))
-    return [hiddenRowsQuestion({ kind: "edit" }, table), otherJobQuestion("edit", table, header.headings)];
+    return [
+      hiddenRowsQuestion({ kind: "edit" }, table),
+      otherJobQuestion("edit", table, header.headings) ?? possibleInvoiceQuestion(table, options.currency),
+    ];
   // An export has many numbers of its own. Only a column that somebody has added to it is a rival.
   const added = header.headings.flatMap((heading, i) =>
     !own.includes(i) && (saysCounted(heading) || saysDelivered(heading)) ? [[i]] : [],

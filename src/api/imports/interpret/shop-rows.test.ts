@@ -88,6 +88,7 @@ const shopFileCases: Readonly<Record<string, ShopFileCase>> = {
       "boot,Boot,Size,41,B41,,,High St,0,1,8,9,3.0",
       "lace,Lace,Title,Default Title,,,,High St,0,0,0,0,",
     ],
+    warnings: [/^4: The column "Available" is ignored/],
   },
   WooCommerce: {
     format: "woocommerce",

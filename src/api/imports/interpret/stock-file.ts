@@ -7,8 +7,16 @@ import { Finding, finding } from "../findings/finding.ts";
 import { unanswered } from "../findings/job.ts";
 import { dataRecords, visitRecords } from "../read/data-records.ts";
 import { type FoundTable, withoutHiddenRows } from "../read/found-table.ts";
+import { repairAdvice } from "../read/hidden-parts.ts";
 import { readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
-import { isPlaceHeading, isSiteHeading, saysOtherUnits, suggestsUnits } from "./columns/stock-headings.ts";
+import {
+  isPlaceHeading,
+  isSiteHeading,
+  saysDelivered,
+  saysOtherUnits,
+  saysUndelivered,
+  suggestsUnits,
+} from "./columns/stock-headings.ts";
 import { useColumn } from "./columns/user-column-mapping.ts";
 import { headerProblem } from "./header-problem.ts";
 import {
@@ -78,6 +86,7 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
     kind === "count" && !asksQuantity && !isNamed && first.places[0] === byHeadings[0]
       ? await editedOnHandQuestion(table, first)
       : undefined,
+    kind === "receive" && !asksQuantity ? undeliveredWarning(first, candidates) : undefined,
   ]);
 
   const read = (rows: FoundTable<TableHeader>, { places: [place], heading }: QuantityCandidate) => {
@@ -105,6 +114,13 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
 const mayAllBeWrong = (headings: readonly string[]): boolean =>
   headings.every((one) => isPlaceHeading(one) || saysOtherUnits(one)) ||
   (headings.length > 1 && !headings.some(suggestsUnits));
+
+/** Warns if the column that is read may include the units under a heading such as `Backorder`. */
+function undeliveredWarning(read: QuantityCandidate, all: readonly QuantityCandidate[]): Finding | undefined {
+  const other = all.find((one) => one !== read && one.units > 0 && saysUndelivered(one.heading));
+  if (other === undefined || saysDelivered(read.heading)) return undefined;
+  return finding.stockMeaning`The column ${{ heading: other.heading }} has a total of ${{ units: other.units }}, which is not deducted. If ${{ quantity: read.heading }} includes those units, leave only the units that arrived in it. ${repairAdvice.receive}`;
+}
 
 function withQuantityAt(header: TableHeader, place: number | undefined): TableHeader {
   const columns = new Map(header.columns);

@@ -219,7 +219,7 @@ export class ImportPlan {
   /** The questions about the whole file. The one about its job also says which selling prices change. */
   #fileQuestions(): Finding[] {
     return this.#file.questions().flatMap((question) => {
-      if (question.code !== "other-job") return question;
+      if (question.code !== "other-job" && question.code !== "possible-invoice") return question;
       // A file of only new items can be neither a delivery nor a count.
       if (this.totals.changed + this.totals.unchanged === 0) return [];
       const { 0: first, length } = this.#newPrices;
@@ -227,8 +227,8 @@ export class ImportPlan {
       const { decimals } = this.#options;
       const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
       const prices = phrase` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
-      const { words, details } = question;
-      return finding.otherJob`${words}${prices}`.with({
+      const { code, words, details } = question;
+      return new Finding(code, phrase`${words}${prices}`, {
         ...details,
         unasked: phrase`${details.unasked}${prices}`,
       });

@@ -156,7 +156,23 @@ test("a choice in Shopify's inventory says which units it applies, and the handl
   );
   const { preview, warnings } = await dryRun(file, `job=count&answer=${question?.remedies[0]?.value}`);
   assert.partialDeepStrictEqual(preview, [{ before: 10, after: 6 }]);
-  assert.ok(warnings.some(({ text }) => text.includes('"Available" does not fit')));
+  assert.ok(warnings.some(({ text }) => text.includes('"Available" is ignored')));
+});
+
+test("an invoice whose heading names the currency is a question in an edit, and a warning without `ask`", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file = "SKU,Quantity,Unit Price,Extended Price USD\nTEA,3,4.10,12.30";
+  assert.deepEqual(codes((await dryRun(file, "job=edit&ask=true")).problems), ["possible-invoice"]);
+  assert.deepEqual((await dryRun(file, "job=edit&ask=true&answer=job=edit")).problems, []);
+  const { problems, warnings } = await dryRun(file, "job=edit");
+  assert.deepEqual([problems, warnings[0]?.code], [[], "possible-invoice"]);
+  assert.match(warnings[0]?.text ?? "", /from 12\.90 to 4\.10/);
+});
+
+test("a delivery warns that a column of backordered units is not deducted", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { warnings } = await dryRun("SKU,Quantity,Backorder\nTEA,5,2", `${receive}&answer=quantity=Quantity`);
+  assert.match(warnings[0]?.text ?? "", /"Backorder" has a total of 2, which is not deducted/);
 });
 
 test("a count sheet comes back without a question or warning", async (t) => {

@@ -84,7 +84,7 @@ export const shopifyProducts: ShopFormat = {
 };
 
 const calculatedQuantity = "On hand, less Shopify's committed and unavailable units";
-const calculatedQuantityNote = finding.stockMeaning`The column "Available" does not fit the row, and is ignored. The available quantity is ${calculatedQuantity}.`;
+const calculatedQuantityNote = finding.stockMeaning`The column "Available" is ignored. The available quantity is read as ${calculatedQuantity}.`;
 
 /**
  * Computes the available quantity in a row of Shopify's inventory. Its "On hand" includes units that are sold and not
