@@ -69,13 +69,13 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
 test("a count sheet from `export` comes back, and a dry run lists each value before and after", async () => {
   await runSubcommand(
     "import",
-    writeTestFile("pots.csv", "name,sku,price,quantity\nPot,P-1,1,20\nPan,P-2,1,4\n"),
+    writeTestFile("pots.csv", "name,sku,price,quantity\nWok,P-1,1,20\nPan,P-2,1,4\n"),
   );
   const sheet = await runSubcommand("export", "count-sheet");
-  const filled = sheet.replace("P-1,Pot,default,", "$&19").replace("P-2,Pan,default,", "$&1");
+  const filled = sheet.replace("P-1,Wok,default,", "$&19").replace("P-2,Pan,default,", "$&1");
   assert.match(
     await runSubcommand("count", writeTestFile("sheet.csv", filled), "--dry-run"),
-    /^line \d+: changed Pan: onHand at default 4 -> 1\nline \d+: changed Pot: onHand at default 20 -> 19\n0 added, 2 changed/,
+    /^line \d+: changed Pan: onHand at default 4 -> 1\nline \d+: changed Wok: onHand at default 20 -> 19\n0 added, 2 changed/,
   );
 });
 
