@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type FileChoices, withAnswer, withAsked, withParameter } from "./file-choices.ts";
+import { type FileChoices, findingText, withAnswer, withAsked, withParameter } from "./file-choices.ts";
 
 const none: FileChoices = { parameters: [], questions: [] };
 const ask = (...ids: readonly string[]) =>
@@ -20,6 +20,7 @@ test("questions can be answered in any order, but changing an answer drops the l
   assert.deepEqual(shown(answered), ["quantity=A", "rows=add"]);
   assert.deepEqual(shown(withAnswer(answered, 0, "quantity=B")), ["quantity=B"]);
   assert.deepEqual(shown(withParameter(answered, "sheet", "Two")), []);
+  assert.deepEqual(shown(withParameter(answered, "column", "sku=Code")), ["quantity=A"]);
 });
 
 test("the choices in a reply of an older version are a question too", () => {
@@ -36,4 +37,10 @@ test("a parameter replaces only the one that decided the same", () => {
     "sameLocation A=C",
   ]);
   assert.deepEqual(after(["similar", "new"], ["sheet", "A"], ["sheet", "B"], ["similar"]), ["sheet B"]);
+});
+
+test("a refusal by the market is shown without its advice for programmers", () => {
+  const facts = { reason: "item-protected", why: "leaves-sale", name: "LP", by: "drop" };
+  const shown = findingText({ code: "market-refusal", text: "Use PATCH /product-groups.", facts });
+  assert.match(shown, /^This edit would take “LP” out of the running sale “drop”.* End the sale first\.$/);
 });

@@ -5,8 +5,7 @@ import { cellText } from "../cells/cell-text.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { useColumnAt } from "../interpret/columns/user-column-mapping.ts";
-import type { TableHeader } from "../interpret/table-header.ts";
-import { isExport, quantityPlaces } from "../interpret/table-header.ts";
+import { isExport, quantityPlaces, type TableHeader } from "../interpret/table-header.ts";
 import { detectTableLayout } from "../interpret/table-layout.ts";
 import { dataRecords, yieldPoint } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
@@ -34,20 +33,26 @@ export async function skuColumnQuestion(
   const places = [...headings.keys()]
     .filter((i) => mayHaveSkus(header, i) && !links.includes(i))
     .slice(0, columnsMax);
-  const rows: string[][] = [];
+  const columns = places.map((place) => ({ place, count: 0 }));
+  const batch: string[][] = [];
+  const searchBatch = async (): Promise<void> => {
+    const rows = batch.splice(0);
+    const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
+    if (skus.length === 0) return;
+    const known = new Set((await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku));
+    for (const [i, column] of columns.entries())
+      column.count += rows.filter((row) => known.has(row[i])).length;
+  };
+  let left = lines?.size ?? importLimits.rowsSearchedForSkus;
   for (const record of dataRecords(bytes, encoding, header)) {
     if (record === yieldPoint) await setImmediate();
-    else if (lines?.has(record.line) !== false) rows.push(places.map((i) => cellText(record.cells[i] ?? "")));
-    if (rows.length === (lines?.size ?? importLimits.rowsPerComparison)) break;
+    if (record === yieldPoint || lines?.has(record.line) === false) continue;
+    batch.push(places.map((i) => cellText(record.cells[i] ?? "")));
+    if (--left === 0) break;
+    if (batch.length === importLimits.rowsPerComparison) await searchBatch();
   }
-  const skus = [...new Set(rows.flat())].filter((text) => text !== "" && !exceedsNameLength(text));
-  const known = new Set(
-    skus.length === 0 ? [] : (await market.items({ ids: [], names: [], skus })).map(({ sku }) => sku),
-  );
-  const [best, ...others] = places
-    .map((place, i) => ({ place, count: rows.filter((row) => known.has(row[i])).length }))
-    .filter(({ count }) => count > 0)
-    .sort((a, b) => b.count - a.count);
+  await searchBatch();
+  const [best, ...others] = columns.filter(({ count }) => count > 0).sort((a, b) => b.count - a.count);
   if (best === undefined) return undefined;
   const { place, count } = best;
   const alternatives = others.map((other) => useColumnAt("sku", other.place, headings));

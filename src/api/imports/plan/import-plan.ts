@@ -6,27 +6,22 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { foldName } from "../../../market/values/names.ts";
-import type { Phrase } from "../findings/finding.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
 import { isEditWithCount } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { useJob } from "../findings/remedies.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
 import { useColumn } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import type { TitleCorrections } from "../match/corrected-titles.ts";
-import { TitleCorrectionDetector } from "../match/corrected-titles.ts";
+import { TitleCorrectionDetector, type TitleCorrections } from "../match/corrected-titles.ts";
 import { binsAdvice, ImportLocations } from "../match/import-locations.ts";
 import { itemConflictQuestion } from "../match/item-conflicts.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
-import type { CandidateItems } from "../match/source-lookup.ts";
-import { lookUpCandidates } from "../match/source-lookup.ts";
+import { type CandidateItems, lookUpCandidates } from "../match/source-lookup.ts";
 import { yieldPoint } from "../read/data-records.ts";
-import type { PlannedRow } from "./change-writer.ts";
-import { ChangeWriter } from "./change-writer.ts";
+import { ChangeWriter, type PlannedRow } from "./change-writer.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
 import { CountTally, hasCount } from "./count-tally.ts";
 import { DeliveryTally } from "./delivery-tally.ts";
@@ -37,13 +32,11 @@ import {
   scientificNotationSkuWarning,
   skippedRow,
 } from "./item-comparison.ts";
-import type { ListedChange } from "./listed-change.ts";
-import { ChangePreview, toListedChange } from "./listed-change.ts";
+import { ChangePreview, type ListedChange, toListedChange } from "./listed-change.ts";
 import { RenamedLocationDetector } from "./renamed-locations.ts";
 import { RowComparer } from "./row-comparer.ts";
 import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
-import type { RowSurvey } from "./stock-warnings.ts";
-import { fileWarnings } from "./stock-warnings.ts";
+import { fileWarnings, type RowSurvey } from "./stock-warnings.ts";
 
 export interface PlanOptions
   extends Pick<ComparisonOptions, "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "recognized"> {
@@ -115,7 +108,7 @@ export class ImportPlan {
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals },
       requiresLocation: options.requiresLocation === true && file.stores.length === 0,
-      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}`,
+      isCountSheet: `${file.table.header.headings}` === `${countSheetHeadings}` && columns.has("location"),
       aside: locations.notForSaleNames,
       meaningAt: (location) => meaningAt(namesInFile.get(location) ?? location),
       ...(shop && { shopFile: shop.isInventory ? "inventory" : "catalog" }),
@@ -144,7 +137,7 @@ export class ImportPlan {
     this.doubtfulLocations = [...this.#locations.unknownNames, ...this.doubtfulLocations];
     const outcome = { changed: this.totals.changed, isRefused: findings.problemCount > 0 };
     findings.addUrgent([
-      ...(tally instanceof CountTally
+      ...(tally instanceof CountTally && !this.#options.isCountSheet
         ? [finding.stockMeaning`A count replaces all of an item's bins at that location.`]
         : []),
       ...(isRead && !this.#isRepeatedDelivery ? this.#fileQuestions() : []),
@@ -226,7 +219,7 @@ export class ImportPlan {
   /** The questions about the whole file. The one about its job also says which selling prices change. */
   #fileQuestions(): Finding[] {
     return this.#file.questions().flatMap((question) => {
-      if (question.code !== "other-job") return question;
+      if (question.code !== "other-job" && question.code !== "possible-invoice") return question;
       // A file of only new items can be neither a delivery nor a count.
       if (this.totals.changed + this.totals.unchanged === 0) return [];
       const { 0: first, length } = this.#newPrices;
@@ -234,8 +227,8 @@ export class ImportPlan {
       const { decimals } = this.#options;
       const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
       const prices = phrase` The import changes ${length === 1 ? "1 selling price:" : `${length} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
-      const { words, details } = question;
-      return finding.otherJob`${words}${prices}`.with({
+      const { code, words, details } = question;
+      return new Finding(code, phrase`${words}${prices}`, {
         ...details,
         unasked: phrase`${details.unasked}${prices}`,
       });
@@ -316,7 +309,7 @@ export class ImportPlan {
     const { tally } = this.#options;
     const outcome = compared instanceof Finding ? compared.code : compared.kind;
     const isUnmatched = outcome === "unknown" || outcome === "unknown-item" || outcome === "added";
-    if (isUnmatched && this.unmatchedLines.size < importLimits.rowsPerComparison)
+    if (isUnmatched && this.unmatchedLines.size < importLimits.rowsSearchedForSkus)
       this.unmatchedLines.add(line);
     if (invalid && outcome !== "unknown") return this.findings.add(invalid);
     if (tally instanceof CountTally && !invalid && !hasCount(row)) {

@@ -2,8 +2,7 @@ import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../mark
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { nameLocation, unworded, useNewLocation, useSameLocation } from "../findings/remedies.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { emptyingAdvice } from "../match/import-locations.ts";
 import type { StockChange } from "./stock-comparison.ts";
@@ -73,7 +72,7 @@ export class RenamedLocationDetector {
         name === defaultLocation
           ? alternative
           : others.reduce((all, one) => phrase`${all}${one}`, alternative);
-      return finding.renamedLocation`The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${{ location: name }}, and does not name ${{ omitted }} for items that are stocked there. If these are the same units, they count twice. Before importing, say ${useNewLocation(name)}, or ${offer}. If the units are already at ${{ location: name }} too, first ${emptyingAdvice(name)}.`;
+      return finding.renamedLocation`The file ${this.#isAdded(name) ? "adds the location" : "gives items their first stock at"} ${{ location: name }}, and does not name ${{ omitted }} for items that are stocked there. If these are the same units, they count twice. Before importing, say ${useNewLocation(name, this.#isAdded(name))}, or ${offer}. If the units are already at ${{ location: name }} too, first ${emptyingAdvice(name)}.`;
     };
     const totals = items.flatMap(({ before, total }) =>
       total.map(({ line, item, after }) =>

@@ -1,8 +1,7 @@
 /** Shows findings in replies: each with its sentences for the command line, and with its code, facts and remedies. */
 
 import { present } from "../../../lib/assert.ts";
-import type { ErrorKind, Problem } from "../../http/request/problem.ts";
-import { problem } from "../../http/request/problem.ts";
+import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -13,7 +12,7 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
-import type { Finding, Phrase } from "../../imports/findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../../imports/findings/finding.ts";
 import { commandOf, flagOf } from "../../imports/findings/remedies.ts";
 
 const remedySchema = namedSchema(
@@ -93,6 +92,14 @@ export const fileRefusedError: ErrorKind = {
   meaning: "The file cannot be imported. `problems` says why.",
   facts: { problemCount: integer, problems: array(problemSchema) },
 };
+
+/** The finding has the refusal's reason and facts, so that a screen can word it in the terms of its own forms. */
+export function marketRefusalFinding({ reason, message, facts = {} }: Problem): Finding {
+  const values = Object.entries(facts).flatMap(([name, value]) =>
+    typeof value === "object" ? [] : [[name, value] as const],
+  );
+  return finding.marketRefusal`${{ ...phrase`${message}`, facts: { ...Object.fromEntries(values), reason } }}`;
+}
 
 function showData({ code, details }: Finding, { text, facts, remedies }: Phrase): object {
   const answers = details.choices?.map(({ answer, ...shown }) => ({

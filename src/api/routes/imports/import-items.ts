@@ -15,10 +15,8 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import type { Problem } from "../../http/request/problem.ts";
-import { malformed, rulesVersionProblem } from "../../http/request/problem.ts";
-import type { Call } from "../../http/route.ts";
-import { actorForCommands } from "../../http/route.ts";
+import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { finding } from "../../imports/findings/finding.ts";
@@ -29,9 +27,8 @@ import {
   notImportedProblem,
   submitImport,
 } from "../../imports/submit/import-submission.ts";
-import { fileRefusedProblem } from "./finding-replies.ts";
-import type { ImportOptions } from "./import-parameters.ts";
-import { jobProblem } from "./import-parameters.ts";
+import { fileRefusedProblem, marketRefusalFinding } from "./finding-replies.ts";
+import { type ImportOptions, jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
 import { buildImportSummary } from "./import-summary.ts";
 import { planImport, readDelivery } from "./plan-import.ts";
@@ -108,7 +105,7 @@ export class ItemImporter {
       if (name && result.status < 500 && (await readDelivery(await TableReads.open(context), name)))
         return this.#importFile(http, bytes, options);
       if (dryRun && result.reason.startsWith("import-")) findings.addUrgent([dryRunInterrupted]);
-      else if (dryRun && isCausedByFile(result)) findings.add(finding.marketRefusal`${result.message}`);
+      else if (dryRun && isCausedByFile(result)) findings.add(marketRefusalFinding(result));
       else return respondProblem(http, result);
     }
     const headers = result === undefined || typeof result === "object" ? [] : addPositionHeader([], result);

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import type { Remedy } from "../../imports/findings/finding.ts";
-import { allItems, importSuccessfully, postImport } from "./import.test-support.ts";
+import { readRecords } from "../../imports/read/table-records.ts";
+import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
+import { allItems, exportItemsText, importSuccessfully } from "./import.test-support.ts";
 
 interface Shown {
   readonly code: string;
@@ -26,9 +28,13 @@ async function openShop(t: TestContext) {
     world,
     "name,sku,size,price,quantity,unit\nShirt,SH-S,S,10,10,\nShirt,SH-L,L,10,10,\nTea,TEA,,12.90,10,kg",
   );
-  const dryRun = async (file: string, query: string) => {
-    const { body } = await postImport(world, file, `?dryRun=true&${query}`);
-    return (body.data ?? body.error) as unknown as DryRun;
+  const dryRun = async (file: string | Uint8Array, query: string) => {
+    const response = await fetch(`${world.url}/stocks/import?dryRun=true&${query}`, {
+      method: "POST",
+      body: file,
+    });
+    const body = JSON.parse(await response.text());
+    return (body.data ?? body.error) as DryRun;
   };
   /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
   async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
@@ -60,6 +66,25 @@ test("a column with the market's skus is offered, whatever its heading says", as
   assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "no-item-column", "sku=Acme"), [3, 10, 12]);
 });
 
+test("skus are found after many unknown rows, and without `ask` the unknown items are still listed", async (t) => {
+  const { dryRun } = await openShop(t);
+  const unknown = Array.from({ length: 300 }, (_, i) => `X-${i},Other ${i},1\n`).join("");
+  const file = `Acme Part #,Description,Qty\n${unknown}TEA,Assam,2`;
+  assert.deepEqual(codes((await dryRun(file, `${receive}&ask=true`)).problems), ["sku-column"]);
+  const { problems } = await dryRun(file, receive);
+  assert.deepEqual(codes(problems), ["sku-column", ...Array(99).fill("unknown-item")]);
+});
+
+test("an edit in which the options decide changes that variant's price, and no name or sku", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { problems, preview } = await dryRun(
+    "Name,SKU,Size,Price\nShirt,SH-S,L,12",
+    "job=edit&ask=true&answer=variant=options",
+  );
+  assert.deepEqual(problems, []);
+  assert.deepEqual(preview, [{ line: 2, name: "Shirt - L", field: "priceMinor", before: 1000, after: 1200 }]);
+});
+
 test("a unit is a question unless it is a single piece or the item's own, and a warning without `ask`", async (t) => {
   const { dryRun, follow } = await openShop(t);
   assert.deepEqual(
@@ -88,13 +113,75 @@ test("a count that was typed under an export's `on hand read-only` can be read",
   );
 });
 
-test("a count sheet comes back without a finding about its columns", async (t) => {
+test("an export whose hidden columns are skipped does not undo a price that was changed since", async (t) => {
+  const { world, dryRun } = await openShop(t);
+  const rows = Array.from(readRecords([await exportItemsText(world)], ","), ({ cells }) => cells);
+  await importSuccessfully(world, "sku,price\nTEA,15");
+  const columns = ["topic", "as exported"].map((heading) => {
+    const number = (rows[0]?.indexOf(heading) ?? 0) + 1;
+    return `<col min="${number}" max="${number}" hidden="1"/>`;
+  });
+  const Items = sheetXml(rows).replace("<sheetData>", `<cols>${columns.join("")}</cols>$&`);
+  const { problems, preview } = await dryRun(
+    buildWorkbook({ Items }),
+    "job=edit&ask=true&answer=hidden-columns=skip",
+  );
+  assert.deepEqual([problems, preview], [[], []]);
+});
+
+test("a sku that a workbook shows with a prefix names its item", async (t) => {
+  const { world, dryRun } = await openShop(t);
+  await importSuccessfully(world, "name,sku,price,quantity\nJar,A-007,1,1");
+  const file = buildWorkbook({
+    Items: sheetXml([
+      ["sku", "qty"],
+      [['s="6"', "7"], "2"],
+    ]),
+  });
+  const { preview } = await dryRun(file, `${receive}&ask=true`);
+  assert.partialDeepStrictEqual(preview, [{ name: "Jar", before: 1, after: 3 }]);
+});
+
+test("a choice in Shopify's inventory says which units it applies, and the handle is no choice", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file =
+    "Handle,Title,SKU,Location,Incoming,Committed,Available,On hand\n1097,Tea,TEA,default,0,0,10,6";
+  const [question] = (await dryRun(file, "job=count")).problems;
+  assert.deepEqual(
+    question?.remedies.map(({ label, units }) => [label, units]),
+    [
+      ["On hand, less Shopify's committed and unavailable units", 6],
+      ["Incoming", 0],
+    ],
+  );
+  const { preview, warnings } = await dryRun(file, `job=count&answer=${question?.remedies[0]?.value}`);
+  assert.partialDeepStrictEqual(preview, [{ before: 10, after: 6 }]);
+  assert.ok(warnings.some(({ text }) => text.includes('"Available" is ignored')));
+});
+
+test("an invoice whose heading names the currency is a question in an edit, and a warning without `ask`", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file = "SKU,Quantity,Unit Price,Extended Price USD\nTEA,3,4.10,12.30";
+  assert.deepEqual(codes((await dryRun(file, "job=edit&ask=true")).problems), ["possible-invoice"]);
+  assert.deepEqual((await dryRun(file, "job=edit&ask=true&answer=job=edit")).problems, []);
+  const { problems, warnings } = await dryRun(file, "job=edit");
+  assert.deepEqual([problems, warnings[0]?.code], [[], "possible-invoice"]);
+  assert.match(warnings[0]?.text ?? "", /from 12\.90 to 4\.10/);
+});
+
+test("a delivery warns that a column of backordered units is not deducted", async (t) => {
+  const { dryRun } = await openShop(t);
+  const { warnings } = await dryRun("SKU,Quantity,Backorder\nTEA,5,2", `${receive}&answer=quantity=Quantity`);
+  assert.match(warnings[0]?.text ?? "", /"Backorder" has a total of 2, which is not deducted/);
+});
+
+test("a count sheet comes back without a question or warning", async (t) => {
   const { dryRun } = await openShop(t);
   const { problems, warnings } = await dryRun(
     "sku,name,location,counted\nTEA,Tea,default,9",
     "job=count&ask=true",
   );
-  assert.deepEqual([codes(problems), codes(warnings)], [[], ["stock-meaning"]]);
+  assert.deepEqual([codes(problems), codes(warnings)], [[], []]);
 });
 
 test("the preview lists the largest relative change first, and texts last", async (t) => {
