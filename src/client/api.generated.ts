@@ -857,6 +857,11 @@ export interface components {
             readonly currency: string;
             readonly decimals: number;
             readonly keyId?: number;
+            /**
+             * @description Who makes card refunds, if the setting `card-refunds` states it.
+             * @enum {string}
+             */
+            readonly cardRefunds?: "program" | "staff";
             /** @description The version of the market's rules. */
             readonly rules?: number;
             /** @description The types of order that the market takes. With `buy`, the customer buys units. With `sell`, the customer sells units to the market, as in stock trading. */
@@ -1384,6 +1389,18 @@ export interface components {
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
+            /** @description The customer of the purchase's first order. Only lists of purchases have this field. */
+            readonly customer?: string;
+            /**
+             * Format: date-time
+             * @description When the purchase's first order was placed. Only lists of purchases have this field.
+             */
+            readonly placedAt?: string;
+            /**
+             * @description Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.
+             * @enum {string}
+             */
+            readonly cardRefunds?: "program" | "staff";
             /** @description How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order. */
             readonly providerBalanceMinor?: number;
             /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts. */

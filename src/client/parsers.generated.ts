@@ -907,6 +907,9 @@ export function parsePurchase_need(value: unknown) {
 
 export const optionalOfPurchase = {
   balance: f.nested(parseBalance),
+  customer: f.text,
+  placedAt: f.text,
+  cardRefunds: f.word<"program" | "staff">,
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),

@@ -7,6 +7,7 @@
  * 5. The report, the export and the books agree on what is unpaid.
  * 6. One order without a correction, a failed transfer, a part payment or an erasure is never settled by hand.
  * 7. An order that was entered with another's payment has a known balance once it is restated as unpaid.
+ * 8. A program that is started after staff have made the refunds pays none of them again.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -15,7 +16,7 @@ import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { type Buyer, ObedientStaff } from "./obedient-staff.ts";
-import { checkOutRelease, needsRelease } from "./old-release.ts";
+import { checkOutRelease, needsRelease, type Release } from "./old-release.ts";
 import { sum } from "./provider-books.ts";
 import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
 
@@ -52,7 +53,8 @@ const acts = fc.record({
   buyer: fc.option(buyers, { nil: undefined, freq: 2 }),
 });
 type Act = typeof acts extends fc.Arbitrary<infer Value> ? Value : never;
-type Program = "none" | "prompt" | "late" | "0.7" | "0.8";
+/** With `staff`, no program runs, and the market's setting says so. */
+type Program = "none" | "staff" | "prompt" | "late" | "0.7" | "0.8";
 
 /** Checks law 2 on every request that has a preview. */
 function withPreviews(shop: Shop): Shop {
@@ -82,8 +84,20 @@ class History {
     this.staff = new ObedientStaff(this.truth, () => this.#runProgram("paid"));
   }
 
+  get #hasProgram(): boolean {
+    return this.#program !== "none" && this.#program !== "staff";
+  }
+
+  /** Checks law 8. */
+  async startProgram(client: BazaarClient): Promise<void> {
+    const { transfers } = this.truth.shop.books;
+    const before = transfers.length;
+    await this.truth.payOut("paid", client);
+    assert.equal(transfers.length, before, "a later program pays nothing");
+  }
+
   async #runProgram(fate: TransferFate): Promise<void> {
-    if (this.#program === "none") return;
+    if (!this.#hasProgram) return;
     // The program of 0.7 reports to its log, so the office cannot advise on its failures.
     const { outcome, reason } = await this.truth.payOut(
       this.#program === "0.7" ? "paid" : fate,
@@ -110,7 +124,7 @@ class History {
   async #afterChange(fate: TransferFate, isPaidOut: boolean): Promise<void> {
     await this.#checkBalance();
     if (isPaidOut || this.#program !== "late") await this.#runProgram(fate);
-    if (isPaidOut || this.#program !== "none") await this.staff.readBalance(this.#program !== "none");
+    if (isPaidOut || this.#program !== "none") await this.staff.readBalance(this.#hasProgram);
     await this.#checkBalance();
   }
 
@@ -197,11 +211,15 @@ class History {
 }
 
 /** Returns all that staff have done. */
-async function checkLaws(t: TestContext, program: Program, numRuns: number): Promise<ReadonlySet<string>> {
-  const Client: typeof BazaarClient =
-    program === "0.7" || program === "0.8"
-      ? (await import(`${checkOutRelease(t, program)}src/client/index.ts`)).BazaarClient
-      : BazaarClient;
+async function checkLaws(
+  t: TestContext,
+  program: Program,
+  numRuns: number,
+  release?: Release,
+): Promise<ReadonlySet<string>> {
+  const Client: typeof BazaarClient = release
+    ? (await import(`${checkOutRelease(t, release)}src/client/index.ts`)).BazaarClient
+    : BazaarClient;
   const done = new Set<string>();
   let evenShop: Shop | undefined;
   const property = fc.asyncProperty(
@@ -210,7 +228,9 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
     fc.array(acts, { minLength: 2, maxLength: 8 }),
     fc.constantFrom("card", "cash", "nothing"),
     async (item, way, drawn, pays) => {
-      const shop = evenShop ?? (await openShop(t));
+      const shop =
+        evenShop ??
+        (await openShop(t, program === "staff" ? { config: { cardRefunds: "staff" } } : undefined));
       evenShop = undefined;
       const client = new Client({ url: shop.world.url });
       t.after(() => client.close());
@@ -219,6 +239,11 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
       for (const act of drawn) await history.perform(act);
       await history.checkUnpaid();
       await history.finish(pays);
+      if (program === "staff") {
+        await history.startProgram(client);
+        // The program cannot find an erased payment, and may ask staff to check it.
+        await history.finish(pays);
+      }
       for (const name of history.staff.done) done.add(name);
       // The report and the export read all orders.
       if (shop.world.market.orders.length < 40) evenShop = shop;
@@ -229,21 +254,36 @@ async function checkLaws(t: TestContext, program: Program, numRuns: number): Pro
 }
 
 const everywhere = ["record-payment", "set-off", "part payment", "cancel-order", "pay-another-way", "settle"];
-const cases: readonly (readonly [name: string, program: Program, expected: readonly string[]])[] = [
+const cases: readonly (readonly [
+  name: string,
+  program: Program,
+  expected: readonly string[],
+  release?: Release,
+])[] = [
   ["without a payout program", "none", [...everywhere, "dashboard"]],
+  [
+    "if they make the card refunds, and a later program pays nothing",
+    "staff",
+    [...everywhere, "mark-refunded"],
+  ],
+  [
+    "if they make the card refunds, and a later program of 0.9 pays nothing",
+    "staff",
+    ["mark-refunded"],
+    "0.9",
+  ],
   ["with a program", "prompt", [...everywhere, "chargeback", "check-again"]],
   ["with a program that is late, or stopped for a while", "late", everywhere],
-  ["with the client of 0.7", "0.7", ["set-off"]],
-  ["with the client of 0.8", "0.8", ["set-off"]],
+  ["with the client of 0.7", "0.7", ["set-off"], "0.7"],
+  ["with the client of 0.8", "0.8", ["set-off"], "0.8"],
 ];
 
-for (const [name, program, expected] of cases) {
-  const isOld = program === "0.7" || program === "0.8";
+for (const [name, program, expected, release] of cases) {
   test(
     `staff who do as they are told end even with the buyer, ${name}`,
-    isOld ? needsRelease(program) : {},
+    release ? needsRelease(release) : {},
     async (t) => {
-      const done = await checkLaws(t, program, isOld ? byDepth(3, 8, 150) : byDepth(8, 25, 400));
+      const done = await checkLaws(t, program, release ? byDepth(3, 8, 150) : byDepth(8, 25, 400), release);
       // Only a full run draws enough histories to meet each of these whatever the seed.
       assert.deepEqual(
         byDepth([], [], expected).filter((each) => !done.has(each)),

@@ -105,11 +105,15 @@ export class ObedientStaff {
     this.#matchRefunds(text);
   }
 
-  /** Follows the balance's sentence, which ends each dialog. */
+  /** Follows the balance's sentence, which ends each dialog. Staff who have a list of due refunds leave them to it. */
   async readBalance(hasProgram: boolean): Promise<void> {
-    const sentence = balanceSentence(await this.purchase(), money);
+    const purchase = await this.purchase();
+    const sentence = balanceSentence(purchase, money);
     if (this.refunded > (refundsDue("total", sentence) ?? this.refunded)) await this.#settle(sentence);
-    else if (!(hasProgram && sentence.includes("only if no payout program runs")))
+    else if (
+      purchase.cardRefunds !== "staff" &&
+      !(hasProgram && sentence.includes("only if no payout program runs"))
+    )
       this.#matchRefunds(sentence);
   }
 
@@ -156,6 +160,13 @@ export class ObedientStaff {
     const { sentence, remedies } = advice;
     const offers = (kind: RemedyKind): boolean => remedies.some((remedy) => remedy.kind === kind);
     const debt = amountAfter("buyer owes", sentence);
+    if (offers("mark-refunded")) {
+      assert.ok(await this.truth.isListed(), "a due refund is listed");
+      this.#matchRefunds(sentence);
+      await this.press({ kind: "mark-refunded" }, page);
+      assert.equal(balanceSentence(await this.purchase(), money), "Nothing is owed.");
+      return true;
+    }
     if (buyer.pays === "nothing" && (await this.#giveUp(advice, debt ?? 0))) return true;
     if (offers("record-payment")) await this.#collect(page, sentence, buyer);
     else if (offers("chargeback") && buyer.chargebackBeyond !== undefined)

@@ -12,7 +12,7 @@ export const releaseCommits = {
   "0.8": "b680c0e6",
   "0.9": "be382c5f",
 } as const;
-type Release = keyof typeof releaseCommits;
+export type Release = keyof typeof releaseCommits;
 const root = join(import.meta.dirname, "../..");
 
 /** The options of a test that needs this release. */

@@ -1,6 +1,7 @@
 /** The subcommands that start, observe and stop a market. */
 import { httpLimits } from "../../api/http/request/limits.ts";
 import { featureSettings } from "../../app/operation.ts";
+import { cardRefunders } from "../../features/orders/operation.ts";
 import { choice, integer, number, portRange, text, texts, toggle } from "../../lib/command-line/flags.ts";
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
@@ -21,6 +22,10 @@ export const marketSubcommands = {
       shipping: choice(
         ["yes", "no"],
         "yes if sold goods stay on the shelf until they are shipped or picked up (default: yes)",
+      ),
+      "card-refunds": choice(
+        cardRefunders,
+        "who makes refunds at your payment provider: a payout program, or your staff (default: not stated)",
       ),
     },
     notes: [

@@ -55,6 +55,7 @@ test("flag values are parsed into their declared types, and omitted flags get th
     "import-similar": undefined,
     "import-locations": undefined,
     "import-surplus": undefined,
+    "card-refunds": undefined,
     "trust-proxy": [],
     orders: undefined,
     log: { engine: "embedded" },

@@ -9,7 +9,7 @@ import { isDefinitionOf, parseDefinition } from "../../market/definition/definit
 import { requireNoShop, unusedSettingsWarning, writeShop } from "./shop-files.ts";
 import { collectShopChoices } from "./shop-questions.ts";
 
-const noFlags = { name: undefined, currency: undefined, shipping: undefined };
+const noFlags = { name: undefined, currency: undefined, shipping: undefined, "card-refunds": undefined };
 const shopChoices = { name: 'The "B" Side', currency: "JPY", ships: true };
 
 function createTempDirectory(t: TestContext): string {
@@ -19,14 +19,24 @@ function createTempDirectory(t: TestContext): string {
 }
 
 test("`init` asks again after an invalid answer, and takes the default for an empty one", async () => {
-  const [answers, prompts] = [["", "euro", " eur ", "maybe", "N"], [] as string[]];
+  const [answers, prompts] = [["", "euro", " eur ", "maybe", "N", "", "Staff"], [] as string[]];
   const choices = await collectShopChoices(
     noFlags,
     "tickets",
     async (prompt) => answers[prompts.push(prompt) - 1] ?? assert.fail(prompt),
   );
-  assert.deepEqual(choices, { name: "tickets", currency: "EUR", ships: false });
+  assert.deepEqual(choices, { name: "tickets", currency: "EUR", ships: false, cardRefunds: "staff" });
   assert.match(prompts[2] ?? "", /"euro" is not a current ISO 4217 code/);
+});
+
+test("`init` writes who makes card refunds only if it was told", async (t) => {
+  for (const refunder of ["staff", "program", undefined] as const) {
+    const directory = createTempDirectory(t);
+    const flags = { ...noFlags, currency: "EUR", "card-refunds": refunder };
+    writeShop(directory, await collectShopChoices(flags, "shop"));
+    const settings = readFileSync(join(directory, "bazaar.json"), "utf8");
+    assert.equal(/^ *"card-refunds": "(\w+)"/m.exec(settings)?.[1], refunder);
+  }
 });
 
 test("without a terminal, `init` requires --currency, and refuses an invalid currency or an empty name", async () => {

@@ -19,7 +19,7 @@ export const shopPaths = {
 
 export const saleUnitsPerBuyer = 2;
 
-const settingsFileText = `{
+const settingsFileText = ({ cardRefunds }: ShopChoices): string => `{
   // Each key is a flag of "bazaar up". Relative paths start at this file's directory.
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
@@ -32,6 +32,8 @@ const settingsFileText = `{
   "import-locations": "ask",
   // An import asks before a count leaves more units than it counted.
   "import-surplus": "ask",
+  // Who makes card refunds: "staff" or "program". Change it before you start a payout program.
+  ${cardRefunds ? "" : "// "}"card-refunds": "${cardRefunds ?? "staff"}",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
   "archive": "${shopPaths.archive}"
 }
@@ -66,7 +68,7 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
   const keptGitignore = existsSync(join(directory, ".gitignore"));
   const files = {
     [shopPaths.market]: marketFileText(choices),
-    [shopPaths.settings]: settingsFileText,
+    [shopPaths.settings]: settingsFileText(choices),
     ...(!keptGitignore && { ".gitignore": gitignoreText }),
   };
   const createdFiles: string[] = [];

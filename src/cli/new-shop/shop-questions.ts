@@ -2,6 +2,7 @@
  * Collects what `init` must know about a new shop. Each answer comes from a flag, an interactive prompt, or a default.
  */
 
+import { type CardRefunder, cardRefunders } from "../../features/orders/operation.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
 import { isCurrency } from "../../market/definition/currency.ts";
@@ -13,6 +14,7 @@ export interface ShopChoices {
   readonly name: string;
   readonly currency: string;
   readonly ships: boolean;
+  readonly cardRefunds?: CardRefunder | undefined;
 }
 
 interface Question {
@@ -52,8 +54,8 @@ async function resolveAnswer(
 }
 
 /**
- * Collects the shop's name, currency and shipping choice. Repeats each prompt until its answer is valid. Throws
- * `CommandFailure` for an invalid flag.
+ * Collects the shop's name, currency, shipping choice and who makes card refunds. Repeats each prompt until its answer
+ * is valid. Throws `CommandFailure` for an invalid flag.
  */
 export async function collectShopChoices(
   flags: FlagsOf<"init">,
@@ -80,5 +82,21 @@ export async function collectShopChoices(
     defaultAnswer: "yes",
     problem: (text) => (/^(y|yes|n|no)$/i.test(text) ? undefined : "is neither yes nor no"),
   });
-  return { name, currency: currency.toUpperCase(), ships: /^y/i.test(shipping) };
+  // There is no default, because staff who are told to refund beside a program would pay twice.
+  const refunder = (text = ""): CardRefunder | undefined =>
+    cardRefunders.find((each) => each === text.toLowerCase());
+  const refunds = ask
+    ? await answer({
+        flag: "card-refunds",
+        prompt:
+          "Who makes card refunds at your payment provider: your staff, or a program? Type staff or program.",
+        problem: (text) => (refunder(text) ? undefined : "is neither staff nor program"),
+      })
+    : flags["card-refunds"];
+  return {
+    name,
+    currency: currency.toUpperCase(),
+    ships: /^y/i.test(shipping),
+    cardRefunds: refunder(refunds),
+  };
 }

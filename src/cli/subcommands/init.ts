@@ -41,6 +41,9 @@ export async function run(flags: FlagsOf<"init">, [directory = ""]: readonly str
   const facts = [
     "Orders need a key, and strangers see no sales figures.",
     choices.ships && "Sold units count as on hand until they are shipped.",
+    choices.cardRefunds === "staff" && "The back office lists each card refund until staff have made it.",
+    choices.cardRefunds === undefined &&
+      `If your staff make card refunds, set "card-refunds" in ${shopPaths.settings}, so that the back office lists them.`,
     "An item's limits and sale dates also apply to its bundles.",
     `In a sale with a queue, a buyer gets the items' limit, or else ${saleUnitsPerBuyer} units.`,
     `${path("archive")} gets a continuous backup. Before a real sale, choose another disk in ${shopPaths.settings}.`,

@@ -53,6 +53,7 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { connectorsSince, paidAmountsSince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
 import { ifRevisionField } from "./if-revision.ts";
+import { payoutSettings } from "./operation.ts";
 import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
 
 /** Maximum number of a program's outcomes per order. It allows several for each refund that an order can have. */
@@ -304,4 +305,5 @@ export const payouts = {
   tables: [],
   commands: [setPayment, settleByHand, recordPayout],
   queries: [],
+  settings: payoutSettings,
 } as const satisfies Feature;

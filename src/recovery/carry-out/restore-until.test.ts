@@ -294,7 +294,7 @@ test("a payment stays shared with an order that a restore drops, until staff nam
   const restored = await shop.restore(moment);
   const sharing = async (): Promise<readonly string[]> =>
     (await restored.state.store.ordersNumbered([0, 1, 2].map(orderNumber))).map((state) => {
-      const shown = purchaseForApi({ states: state ? [state] : [], missingOrders: [] }, []);
+      const shown = purchaseForApi({ states: state ? [state] : [], missingOrders: [] }, [], undefined);
       return shown.providerBalanceMinor === undefined ? `shared with ${shown.sharedWith}` : "payable";
     });
   assert.deepEqual(await sharing(), ["shared with 3", "shared with 4", "payable"]);

@@ -16,6 +16,7 @@ const remedyLabels = {
   "pay-another-way": "Pay another way",
   chargeback: "A chargeback paid it",
   "check-again": "Check again",
+  "mark-refunded": "Mark as refunded",
   settle: "Settle by hand",
   "remove-note": "Remove note",
   "edit-payment": "Edit payment",
@@ -48,51 +49,55 @@ const unstatedOrder = ({ payments = [] }: Partial<Purchase>): number | undefined
 const hasErasedPayment = ({ payments = [] }: Purchase): boolean =>
   payments.some(({ paid, reference }) => paid === "provider" && reference === undefined);
 
+/** Whether money went to the provider, as far as is recorded. */
+export const usesProvider = ({ payments = [] }: Purchase): boolean =>
+  payments.some(({ paid, amountMinor }) => paid === "provider" && amountMinor > 0);
+
 /** What the buyer has yet to pay for one order of the purchase. */
 export function unpaidOf({ payments = [] }: Purchase, order: number): number | "unknown" {
   const payment = payments.find((each) => each.order === order);
   return payment?.unpaidUnknown ? "unknown" : (payment?.unpaidMinor ?? 0);
 }
 
-const refundWhatIsMissing = "refund what is missing only if no payout program runs.";
+/** The part of a purchase that its balance's sentence depends on. */
+type BalanceFacts = { readonly [Key in "balance" | "payments" | "cardRefunds"]?: Purchase[Key] | undefined };
+
+const refundWhatIsMissing = ({ cardRefunds }: BalanceFacts): string =>
+  `refund what is missing ${cardRefunds === "staff" ? "yourself" : "only if no payout program runs"}.`;
 
 export const noRefundsDue =
   "Your provider should have refunded nothing. If it has made a refund, collect the excess";
 
-function withProviderRefunds(sentence: string, balance: Purchase["balance"], money: Money): string {
+function withProviderRefunds(sentence: string, facts: BalanceFacts, money: Money): string {
+  const { balance } = facts;
   if (balance?.providerRefundsMinor === undefined) return sentence;
   if (balance.providerRefundsMinor === 0) return `${sentence} ${noRefundsDue} and settle by hand.`.trim();
-  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; ${refundWhatIsMissing} If they total more, collect the excess and settle by hand.`.trim();
+  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; ${refundWhatIsMissing(facts)} If they total more, collect the excess and settle by hand.`.trim();
 }
 
 /** Says who owes whom how much. It is empty if the market has sent no balance. */
-export function balanceSentence(
-  {
-    balance,
-    payments = [],
-  }: { readonly balance?: Purchase["balance"]; readonly payments?: Purchase["payments"] },
-  money: Money,
-): string {
+export function balanceSentence(facts: BalanceFacts, money: Money): string {
+  const { balance, payments = [] } = facts;
   if (balance === undefined) return "";
   const { owedBy, amountMinor = 0, providerRefundsMinor } = balance;
   const unstated = unstatedOrder({ payments });
   if (owedBy === "unknown" && unstated !== undefined)
     return providerRefundsMinor === undefined
       ? `It is not recorded how #${unstated} was paid.`
-      : `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded. Then ${refundWhatIsMissing}`;
+      : `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded. Then ${refundWhatIsMissing(facts)}`;
   const sentences = {
     nobody: "Nothing is owed.",
     buyer: `The buyer owes ${money(amountMinor)}.`,
     shop: `You owe the buyer ${money(amountMinor)}.`,
     unknown: providerRefundsMinor === undefined ? "It is not known who owes what." : "",
   };
-  return withProviderRefunds(sentences[owedBy], balance, money);
+  return withProviderRefunds(sentences[owedBy], facts, money);
 }
 
-function buyerDebtRow({ payments = [] }: Purchase, amount: string, orders: readonly Order[]): Row {
-  if (!payments.some(({ unpaidMinor }) => unpaidMinor))
+function buyerDebtRow(purchase: Purchase, amount: string, orders: readonly Order[]): Row {
+  if (!purchase.payments?.some(({ unpaidMinor }) => unpaidMinor))
     return [
-      `The buyer owes ${amount}, which the provider refunded in excess or never received.`,
+      `The buyer owes ${amount}, which ${usesProvider(purchase) ? "the provider refunded in excess or never received" : "was refunded in excess"}.`,
       "record-refund",
       "correct-refund",
       "edit-payment",
@@ -113,7 +118,7 @@ function shopDebtRow(purchase: Purchase, amount: string): Row {
   const problem = transferProblem(purchase);
   if (problem === undefined)
     return [
-      `You owe the buyer ${amount}, which the provider cannot refund.`,
+      `You owe the buyer ${amount}${usesProvider(purchase) ? ", which the provider cannot refund" : ""}.`,
       "pay-another-way",
       "edit-payment",
     ];
@@ -228,6 +233,14 @@ function needRow(
       ];
     }
     case "unconfirmed":
+      if (purchase.cardRefunds === "staff")
+        return unstated === undefined
+          ? [
+              `Refunds of ${amount} are not marked as made, and it is not known who owes what.`,
+              "edit-payment",
+              "settle",
+            ]
+          : [balanceSentence(purchase, money), "edit-payment"];
       return purchase.balance?.providerRefundsMinor === undefined
         ? [`No payout program has confirmed refunds of ${amount}.`, "check-again"]
         : [balanceSentence(purchase, money), "check-again"];
@@ -247,10 +260,23 @@ const comparedReasons: readonly Need["reason"][] = [
   "former-payment",
 ];
 
+/** Whether staff make card refunds, and those are all that is open. Only then would a program report `settled`. */
+const awaitsStaffRefund = (purchase: Purchase): boolean =>
+  purchase.cardRefunds === "staff" &&
+  purchase.need !== undefined &&
+  purchase.need.reason !== "noted" &&
+  purchase.balance?.providerRefundsMinor !== undefined &&
+  unstatedOrder(purchase) === undefined &&
+  !hasErasedPayment(purchase);
+
 /** The row for a purchase whose balance names no debt. */
 function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
   const { need, payout, payments = [], sharedWith = [], settledByHand } = purchase;
-  if (need && payout?.current === false && comparedReasons.includes(need.reason))
+  if (awaitsStaffRefund(purchase)) return [balanceSentence(purchase, money), "mark-refunded"];
+  const isOutdated = need && payout?.current === false && comparedReasons.includes(need.reason);
+  if (isOutdated && purchase.cardRefunds === "staff")
+    return ["This changed after a payout program last checked it, so check at your provider.", "settle"];
+  if (isOutdated)
     return hasErasedPayment(purchase)
       ? ["No program can check this again, because the payment's id is erased.", "settle"]
       : ["This changed after the payout program last checked it, so wait for its next check.", "check-again"];
@@ -269,7 +295,7 @@ function rowFor(purchase: Purchase, money: Money, orders: readonly Order[]): Row
   if (balance?.amountMinor !== undefined) {
     const debtRow = balance.owedBy === "buyer" ? buyerDebtRow : shopDebtRow;
     const [sentence, ...remedies] = debtRow(purchase, money(balance.amountMinor), orders);
-    return [withProviderRefunds(sentence, balance, money), ...remedies];
+    return [withProviderRefunds(sentence, purchase, money), ...remedies];
   }
   const row = doubtRow(purchase, money, orders);
   if (!row?.includes("settle") || !hasErasedPayment(purchase) || providerBalanceMinor === undefined)
@@ -292,6 +318,7 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
   const first = present(purchase.orders[0], "the first order");
   switch (kind) {
     case "check-again": {
+      if (purchase.cardRefunds === "staff") return undefined;
       // It restates the first payment, which would reopen a settlement, and end a sharing with a dropped order.
       const isStated = (payments[0]?.paid ?? "unstated") !== "unstated" && !hasErasedPayment(purchase);
       return isStated && !settledByHand && sharedWith.length === 0 ? first : undefined;
@@ -314,6 +341,7 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
     case "record-payment":
     case "pay-another-way":
     case "chargeback":
+    case "mark-refunded":
     case "remove-note":
     case "settle":
       return first;

@@ -24,7 +24,7 @@ interface NewPayment {
 export type RemedyChoice = { readonly note?: string | undefined } & (
   | NewPayment
   | { readonly kind: "chargeback"; readonly amountMinor: number }
-  | { readonly kind: "pay-another-way" | "check-again" | "remove-note" }
+  | { readonly kind: "pay-another-way" | "check-again" | "mark-refunded" | "remove-note" }
 );
 
 /** The purchase that staff see, with all its orders, oldest first. */
@@ -52,7 +52,7 @@ export type RemedyPlan<Request = RemedyRequest> =
 /** A request before it gets its precondition and its note. Without a `route`, it patches the order. */
 interface Change {
   readonly order: number;
-  readonly route?: "payment" | "refunds" | "refunds/correct";
+  readonly route?: "payment" | "refunds" | "refunds/correct" | "purchase/outcome";
   readonly body: object;
 }
 
@@ -240,6 +240,12 @@ function planChanges(choice: RemedyChoice, shown: ShownPurchase, money: Office["
       const body = { paid, ...(paid === "provider" && { reference }), note: "Check again" };
       return planned([{ order, route: "payment", body }], "The payout program will check this again.");
     }
+    case "mark-refunded": {
+      // A program that has run before may have left a key, which its next transfer must use.
+      const { version, payout } = purchase;
+      const body = { version, outcome: "settled", amountMinor: 0, transferKey: payout?.transferKey };
+      return planned([{ order, route: "purchase/outcome", body }], "The refund is marked as made.");
+    }
     case "remove-note": {
       const noted = orders.filter(({ payoutNote }) => payoutNote);
       return planned(
@@ -264,6 +270,9 @@ export function planRemedy(choice: RemedyChoice, shown: ShownPurchase, money: Of
     );
   }
   const requests = plan.requests.map(({ order, route, body }, index): RemedyRequest => {
+    // An outcome's only precondition is the purchase's version, so the order's page must not add its own.
+    if (route === "purchase/outcome")
+      return { method: "POST", path: `orders/${order}/${route}`, body: { ...body, ifRevision: undefined } };
     const { revision = 0 } = present(
       shown.orders.find(({ number }) => number === order),
       "an order of the purchase",
@@ -287,6 +296,8 @@ export function planRemedy(choice: RemedyChoice, shown: ShownPurchase, money: Of
 export function remedyCaution(kind: RemedyKind, purchase: Purchase): string | undefined {
   if (kind === "check-again")
     return "The payout program compares the figures again, and may then pay what is due.";
+  if (kind === "mark-refunded")
+    return `This moves no money. Save it only once your provider shows that total for payment “${purchase.references.join("” and “")}”.`;
   const { payout } = purchase;
   // A refund in the dashboard changes nothing in the market, so it may not have woken the program.
   return (kind === "pay-another-way" || kind === "chargeback") && payout && transferProblem(purchase)

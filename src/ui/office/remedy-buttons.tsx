@@ -146,6 +146,7 @@ function ConfirmDialog(props: RemedyProps & { readonly choice: RemedyChoice }): 
               </p>
             ),
         )}
+      {choice.kind === "mark-refunded" && <p>{balanceSentence(purchase, money)}</p>}
       <p>{remedyCaution(choice.kind, purchase)}</p>
     </DialogButton>
   );
@@ -171,6 +172,7 @@ function renderRemedy(props: RemedyProps): ComponentChildren {
     chargeback: <ChargebackDialog {...props} />,
     "pay-another-way": <ConfirmDialog {...props} choice={{ kind: "pay-another-way" }} />,
     "check-again": <ConfirmDialog {...props} choice={{ kind: "check-again" }} />,
+    "mark-refunded": <ConfirmDialog {...props} choice={{ kind: "mark-refunded" }} />,
     "remove-note": <ConfirmDialog {...props} choice={{ kind: "remove-note" }} />,
     settle: <SettleByHandDialog order={order} purchase={purchase} />,
     "edit-payment": <PaymentDialog order={order} purchase={purchase} label={label} />,

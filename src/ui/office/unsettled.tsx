@@ -1,9 +1,10 @@
 /** Shows money that needs staff: as a list of all such purchases, on an order's page, and before an erasure. */
 import type { ComponentChildren, JSX } from "preact";
+import { formatDateTime } from "./days.ts";
 import { FilterForm } from "./forms.tsx";
 import { adviceFor } from "./money-needs.ts";
 import { type Api, type Order, useApiList, useOffice, withQuery } from "./office.ts";
-import { DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
+import { customerLink, DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
 import { RemedyButtons } from "./remedy-buttons.tsx";
 
 type Purchase = Api["Purchase"];
@@ -28,7 +29,12 @@ const usePurchasesInNeed = (filter: Parameters<typeof withQuery>[1], everyMs?: n
   );
 
 export function UnsettledScreen(): JSX.Element {
-  const { query, money } = useOffice();
+  const { query, money, caller } = useOffice();
+  // The market then lists unconfirmed refunds without being asked.
+  const staffRefund = caller.cardRefunds === "staff";
+  const nothingOpen = staffRefund
+    ? "No refund is due, and no problem is known."
+    : "No problem is known. A failed transfer appears here if your payout program reports it.";
   const list = usePurchasesInNeed(
     { unconfirmed: query.get("unconfirmed"), before: query.get("before") },
     refreshMs,
@@ -38,11 +44,13 @@ export function UnsettledScreen(): JSX.Element {
     <div class="stack">
       <Heading title="Unsettled money" />
       <div class="card">
-        <FilterForm
-          path="/unsettled"
-          submit="Show"
-          fields={[{ label: "List", name: "unconfirmed", options }]}
-        />
+        {!staffRefund && (
+          <FilterForm
+            path="/unsettled"
+            submit="Show"
+            fields={[{ label: "List", name: "unconfirmed", options }]}
+          />
+        )}
         <WhenLoaded loaded={list}>
           {({ rows, next }) => (
             <>
@@ -51,11 +59,13 @@ export function UnsettledScreen(): JSX.Element {
                 rows={rows}
                 empty={
                   next === undefined
-                    ? "No problem is known. A failed transfer appears here if your payout program reports it."
+                    ? nothingOpen
                     : "None was found so far. The next page searches older orders."
                 }
                 columns={[
                   ["Orders", ({ orders }) => orderLinks(orders)],
+                  ["Customer", ({ customer }) => customerLink(customer)],
+                  ["Placed", ({ placedAt }) => placedAt && formatDateTime(placedAt)],
                   ["What is open", (purchase) => adviceFor(purchase, money)?.sentence],
                 ]}
               />

@@ -1,6 +1,8 @@
 /** Tells a client what its API key permits. The back office calls this route when somebody signs in. */
 
 import { scopes } from "../../../features/access/tables.ts";
+import { cardRefunders, payoutSettings } from "../../../features/orders/operation.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { marketDecimals } from "../../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
 import { accessSince } from "../../../market/versions.ts";
@@ -27,6 +29,10 @@ export const callerRoute = route("GET /caller", {
         },
         {
           keyId: integer,
+          cardRefunds: describe(
+            "Who makes card refunds, if the setting `card-refunds` states it.",
+            stringEnum(...cardRefunders),
+          ),
           rules: describe("The version of the market's rules.", integer),
           sides: describe(
             "The types of order that the market takes. With `buy`, the customer buys units. With `sell`, the customer sells units to the market, as in stock trading.",
@@ -46,6 +52,7 @@ export const callerRoute = route("GET /caller", {
       currency: market.currency ?? "USD",
       decimals: marketDecimals(market),
       sides: market.sides,
+      cardRefunds: readSettingValues(payoutSettings, context.config).cardRefunds,
       rules: context.replicas.rules?.version,
     };
     respondData(http, JSON.stringify({ key: name, ...key, ...facts }));

@@ -1,5 +1,7 @@
 /** The HTTP routes for a purchase, which is an order with all its exchanges: its figures, payments and outcomes. */
 
+import { payoutSettings } from "../../../features/orders/operation.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
 import { connectorsSince } from "../../../market/versions.ts";
@@ -55,7 +57,8 @@ export const api = featureApi({
           const { context, http, parameter } = call;
           const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
           if (purchase.states.length === 0) return respondProblem(http, orderNotFound(parameter), headers);
-          const shown = purchaseForApi(purchase, await readSharers(reads, purchase));
+          const { cardRefunds } = readSettingValues(payoutSettings, context.config);
+          const shown = purchaseForApi(purchase, await readSharers(reads, purchase), cardRefunds);
           // The refunds of a payment that another purchase names belong to that purchase.
           const former: string[] = [];
           for (const id of referencesBeforeCorrections(purchase.states))

@@ -1,4 +1,7 @@
 /** `GET /purchases`: the purchases whose money needs staff. A replica finds candidates, and each is checked as a whole. */
+import { type CardRefunder, payoutSettings } from "../../../features/orders/operation.ts";
+import { present } from "../../../lib/assert.ts";
+import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { isUnsettled, linkedOrders } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
@@ -34,13 +37,15 @@ export const purchaseFilters = {
   limit,
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
+type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined };
+type ListedPurchase = ReturnType<typeof purchaseForApi> & { customer: string | undefined; placedAt: string };
 
 /** Returns the order's purchase if the order is its newest candidate, so that a purchase is listed only once. */
 async function candidatePurchase(
   reads: TableReads,
   state: OrderState,
-  { customer, order, unconfirmed }: Filter,
-): Promise<ReturnType<typeof purchaseForApi> | undefined> {
+  { customer, order, unconfirmed, cardRefunds }: Listing,
+): Promise<ListedPurchase | undefined> {
   const isCandidate = (each: OrderState): boolean => {
     if (order !== undefined) return each.order.number === order && each.order.side === "buy";
     if (customer === undefined) return isUnsettled(each);
@@ -52,7 +57,12 @@ async function candidatePurchase(
   if (!isCandidate(state)) return undefined;
   const purchase = await readPurchase(reads, state.order.number);
   if (purchase.states.findLast(isCandidate)?.order.number !== state.order.number) return undefined;
-  return purchaseForApi(purchase, await readSharers(reads, purchase), unconfirmed);
+  const first = present(purchase.states[0], "the first order").order;
+  return {
+    ...purchaseForApi(purchase, await readSharers(reads, purchase), cardRefunds, unconfirmed),
+    customer: first.customer,
+    placedAt: new Date(first.at).toISOString(),
+  };
 }
 
 async function hasAnyReference(reads: TableReads): Promise<boolean> {
@@ -61,7 +71,7 @@ async function hasAnyReference(reads: TableReads): Promise<boolean> {
   return false;
 }
 
-async function readPage(reads: TableReads, filter: Filter, isLate: () => boolean): Promise<object> {
+async function readPage(reads: TableReads, filter: Listing, isLate: () => boolean): Promise<object> {
   const { customer, order, before, limit = requestLimits.pageDefault } = filter;
   const selection = {
     ...((customer ?? order) === undefined && { unsettled: true as const }),
@@ -94,7 +104,8 @@ export async function listPurchases({ context, http, query }: Call<undefined, Fi
   const early = rulesVersionProblem(context.replicas.rules, connectorsSince, "this list");
   if (early !== undefined && (query.customer ?? query.order) === undefined) return rejectRequest(http, early);
   const untilMs = context.now() + pageTimeLimitMs;
-  const page = await readPage(reads, query, () => context.now() >= untilMs);
+  const { cardRefunds } = readSettingValues(payoutSettings, context.config);
+  const page = await readPage(reads, { ...query, cardRefunds }, () => context.now() >= untilMs);
   const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
   return respondPage(http, JSON.stringify(page), headers, "before");
 }

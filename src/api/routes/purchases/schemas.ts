@@ -1,5 +1,6 @@
 /** The requests and replies of the routes for purchases. */
 
+import { cardRefunders } from "../../../features/orders/operation.ts";
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
 import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
 import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
@@ -96,6 +97,18 @@ export const purchaseReply = namedSchema(
     },
     {
       balance: balanceReply,
+      customer: describe(
+        "The customer of the purchase's first order. Only lists of purchases have this field.",
+        string,
+      ),
+      placedAt: describe(
+        "When the purchase's first order was placed. Only lists of purchases have this field.",
+        timestamp,
+      ),
+      cardRefunds: describe(
+        "Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.",
+        stringEnum(...cardRefunders),
+      ),
       providerBalanceMinor: describe(
         "How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order.",
         integer,

@@ -1,5 +1,6 @@
 /** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
 
+import type { CardRefunder } from "../../../features/orders/operation.ts";
 import { payoutNote } from "../../../market/changes/shown-order.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { balanceOf, unpaidByOrder } from "../../../market/money/balance.ts";
@@ -154,10 +155,14 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   return amountMinor > 0 ? { reason: "unconfirmed", amountMinor } : undefined;
 }
 
-/** A shop need not record outcomes, so an unconfirmed refund counts only on request, or after an outcome that needed staff. */
+/**
+ * A shop need not record outcomes, so an unconfirmed refund counts only on request, if staff make the refunds, or after
+ * an outcome that needed staff.
+ */
 export function purchaseForApi(
   purchase: PurchaseOrders,
   sharedWith: readonly number[],
+  cardRefunds: CardRefunder | undefined,
   withUnconfirmed = false,
 ) {
   const figures = figuresOf(purchase, sharedWith);
@@ -165,6 +170,10 @@ export function purchaseForApi(
   const wasOpen = figures.payout !== undefined && figures.payout.outcome !== "settled";
   return {
     ...figures,
-    need: need?.reason !== "unconfirmed" || withUnconfirmed || wasOpen ? need : undefined,
+    cardRefunds,
+    need:
+      need?.reason !== "unconfirmed" || withUnconfirmed || cardRefunds === "staff" || wasOpen
+        ? need
+        : undefined,
   };
 }
