@@ -142,7 +142,7 @@ test("the back office reads like the paper that it replaces", { skip: skipWithou
         "Total €62.68",
         "VAT 7%, included €3.78",
         "Refunds -€9.63",
-        "Net payment €53.05",
+        "Total after refunds €53.05",
       ]);
       assert.match(await visibleText(), /Jo Groß\nMühlweg 1\n50667 Köln\nDE\n.*gift\s+yes/s);
       await assertAccessible(page, "an order");

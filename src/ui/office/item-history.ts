@@ -16,6 +16,9 @@ export interface FeedChange {
   readonly fulfillment?: { readonly number: number };
   readonly refund?: Omit<Api["OrderRefund"], "at">;
   readonly reversal?: Pick<Api["OrderRefund"], "refundId" | "correctedBy">;
+  readonly payment?: Pick<NonNullable<Api["Purchase"]["payments"]>[number], "paid"> & {
+    readonly amountMinor?: number;
+  };
   readonly item?: Api["Item"];
   readonly formerPriceMinor?: number;
   readonly counted?: boolean;

@@ -10,10 +10,11 @@ import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { adviceFor } from "./money-needs.ts";
-import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
+import { chargeOf } from "./money-remedies.ts";
+import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import { AddressDialog, OrderNotes } from "./order-notes.tsx";
-import { PaymentSection, type PurchaseProps } from "./payment.tsx";
+import { PaymentSection, type PurchaseProps, wayLabels } from "./payment.tsx";
 import {
   actorText,
   Badge,
@@ -31,6 +32,7 @@ import { RefundDialog, RefundList } from "./refunds.tsx";
 import { CancelDialog, ReturnUnitsDialog } from "./returns.tsx";
 import { Fulfillments, unitsText } from "./shipping.tsx";
 import { ShownOrder, useShownOrder } from "./shown-order.tsx";
+import { stockSourcesText } from "./stock-sources.ts";
 import { UnsettledMoney } from "./unsettled.tsx";
 
 const refreshMs = 5_000;
@@ -58,26 +60,44 @@ function renderRefund(order: Order, change: FeedChange, money: Office["money"]):
   return !!minor && order.type === "buy" && <small>{`Refund of ${money(minor)}${paid}${restored}`}</small>;
 }
 
-/**
- * Describes where an order line's units came from: “from north (1)”, or for a bundle “2 × Tea; 1 × Cup from south (1)”.
- */
-function stockSourcesText({ from, uses = [], quantity: ordered }: Api["OrderLine"]): string {
-  const places = (sources: Api["OrderLine"]["from"]): string =>
-    sources?.length
-      ? `from ${sources.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ")}`
-      : "";
-  const used = uses.map((each) =>
-    `${formatInteger(each.units * ordered)} × ${each.name} ${places(each.from)}`.trim(),
-  );
-  return [places(from), ...used].filter(Boolean).join("; ");
+/** What a statement about the payment has recorded. It has an amount only if that differs from the one before. */
+function renderPayment(
+  order: Order,
+  history: readonly FeedChange[],
+  change: FeedChange,
+  money: Office["money"],
+): JSX.Element | undefined {
+  const { payment } = withOriginalChangeFields(change);
+  if (payment === undefined || payment.paid === "unstated") return undefined;
+  if (payment.paid === "unpaid") return <small>Not paid yet</small>;
+  let [beforeMinor, totalMinor] = [0, 0];
+  let statedMinor: number | undefined;
+  for (const each of history.slice(0, history.indexOf(change) + 1)) {
+    const { paid, amountMinor } = withOriginalChangeFields(each).payment ?? {};
+    if (paid === undefined) continue;
+    const isPaid = paid === "provider" || paid === "elsewhere";
+    statedMinor = isPaid ? (amountMinor ?? statedMinor) : undefined;
+    [beforeMinor, totalMinor] = [totalMinor, isPaid ? (statedMinor ?? chargeOf(order)) : 0];
+  }
+  const added =
+    beforeMinor > 0 && totalMinor > beforeMinor ? `${money(totalMinor - beforeMinor)} more, ` : "";
+  return <small>{`${added}${money(totalMinor)} in all, ${wayLabels[payment.paid]}`}</small>;
 }
 
 function OrderLines({ order }: { readonly order: Order }): JSX.Element {
-  const { money } = useOffice();
+  const { money, request } = useOffice();
+  const isPicked = order.lines.some(({ unfulfilled }) => unfulfilled);
+  const { data: pickList = [] } = useReloadedOnChange(`${order.number} ${order.revision}`, async () =>
+    isPicked ? (await request<Api["PackingOrder"]>("GET", `to-ship/${order.number}`)).data.parts : [],
+  );
   const rows = order.lines.map((each, i) => {
     const own = order.adjustments?.filter(({ line }) => line === i) ?? [];
     const amounts = own.map((it) => `${adjustmentText(it)} ${money(it.amountMinor)}`);
-    return { ...each, notes: [stockSourcesText(each), ...amounts], returned: returnedUnitsOfLine(order, i) };
+    return {
+      ...each,
+      notes: [stockSourcesText(order, i, pickList), ...amounts],
+      returned: returnedUnitsOfLine(order, i),
+    };
   });
   return (
     <Section title="Items">
@@ -184,7 +204,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 kind="figures"
                 pairs={[
                   ["Total", money(order.grandTotalMinor ?? order.totalMinor)],
-                  ["Net payment", Boolean(order.refundedMinor) && money(netPayment(order))],
+                  ["Total after refunds", Boolean(order.refundedMinor) && money(netPayment(order))],
                   ["Status", <Badge status={orderStatusLabel(order)} />],
                   ["Fulfillment", fulfillmentBadge(order)],
                 ]}
@@ -225,6 +245,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                         (change) => [
                           historyEventText(order, withOriginalChangeFields(change)),
                           renderRefund(order, change, money),
+                          renderPayment(order, rows, change, money),
                         ],
                       ],
                       ["Date", ({ at }) => formatDateTime(at)],

@@ -39,7 +39,7 @@ export function orderReceipt(order: Partial<Api["Order"]> & { totalMinor: number
   );
   const paidBack = refundedMinor + sum(refunds.map(([, minor]) => minor));
   if (paidBack !== 0) refunds.push(["Refunds", -paidBack]);
-  if (refunds.length > 0) refunds.push(["Net payment", grandTotalMinor - refundedMinor, "total"]);
+  if (refunds.length > 0) refunds.push(["Total after refunds", grandTotalMinor - refundedMinor, "total"]);
   return [
     ["Subtotal", totalMinor],
     ...Object.keys(adjustmentLabels).flatMap((kind) => rowsOf(kind)),
