@@ -152,7 +152,7 @@ test("a debt that comes from a payment without its amount, or from a wrong mark,
   const path = `POST /orders/${truth.number}`;
   await truth.refund(1_000);
   await shop.ok(`${path}/payment`, { paid: "elsewhere" });
-  assert.match(await told(), /^You owe the buyer €1000, .*\[Edit payment\]$/);
+  assert.match(await told(), /^You owe the buyer €1000\. .*\[Edit payment\]$/);
   await shop.ok(`${path}/payment`, { paid: "elsewhere", amountMinor: 5_400 });
   assert.equal(await told(), "");
 

@@ -15,10 +15,11 @@ import fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { balanceAfterExchange } from "../../src/ui/office/balance-preview.ts";
 import { type Buyer, ObedientStaff } from "./obedient-staff.ts";
 import { checkOutRelease, needsRelease, type Release } from "./old-release.ts";
 import { sum } from "./provider-books.ts";
-import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
+import { type Item, openShop, prices, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
 
 const items = fc.constantFrom<Item>("teapot", "vase", "cup");
 const ways = fc.constantFrom("right", "right", "cash", "unpaid", "unpaid");
@@ -128,6 +129,14 @@ class History {
     await this.#checkBalance();
   }
 
+  /** Checks law 2 for an exchange. */
+  async #exchange(item: Item, way: Act["way"]): Promise<void> {
+    const paid = ({ right: "provider", cash: "elsewhere", unpaid: "unpaid" } as const)[way];
+    const preview = balanceAfterExchange(await this.staff.purchase(), prices[item] - this.truth.value, paid);
+    await this.truth.exchange(item, way);
+    await this.staff.checkPreview(preview);
+  }
+
   async #change({ kind, item, way, amount }: Act): Promise<unknown> {
     const { truth, staff } = this;
     // After a settlement by hand, there is no balance, so only further refunds are drawn.
@@ -136,7 +145,7 @@ class History {
     if (kind === "restate") return truth.isErased || (await staff.press({ kind: "check-again" }));
     if (truth.value === 0) return;
     if (kind === "exchange")
-      return await truth.exchange(item, truth.isErased && way === "right" ? "cash" : way);
+      return await this.#exchange(item, truth.isErased && way === "right" ? "cash" : way);
     if (kind === "return" || kind === "cancel") return await truth.refund(kind, way === "cash");
     if (kind === "refund") return amount < truth.value && (await truth.refund(amount, way === "cash"));
     const last = (await truth.shop.ok(`GET /orders/${truth.number}`)).refunds?.at(-1);
@@ -253,7 +262,15 @@ async function checkLaws(
   return done;
 }
 
-const everywhere = ["record-payment", "set-off", "part payment", "cancel-order", "pay-another-way", "settle"];
+const everywhere = [
+  "preview",
+  "record-payment",
+  "set-off",
+  "part payment",
+  "cancel-order",
+  "pay-another-way",
+  "settle",
+];
 const cases: readonly (readonly [
   name: string,
   program: Program,

@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { present } from "../../src/lib/assert.ts";
+import { balanceAfterPayment } from "../../src/ui/office/balance-preview.ts";
 import { type Advice, adviceFor, balanceSentence, type RemedyKind } from "../../src/ui/office/money-needs.ts";
 import {
   planRemedy,
@@ -84,6 +85,19 @@ export class ObedientStaff {
     return plan;
   }
 
+  /** A review's balance agrees with the books, and with the market's unless that awaits a program's next check. */
+  async checkPreview(preview: Api["Purchase"]["balance"]): Promise<void> {
+    if (preview === undefined) return;
+    const figures = ({ owedBy, amountMinor = 0, providerRefundsMinor = 0 }: typeof preview) =>
+      [owedBy === "shop" ? -amountMinor : amountMinor, providerRefundsMinor] as const;
+    const [debt, refunds] = figures(preview);
+    assert.equal(debt, refunds - this.refunded - this.truth.owed, "the review's debt");
+    const { balance, payout } = await this.purchase();
+    if (payout === undefined || (!payout.current && balance?.providerRefundsMinor !== undefined))
+      assert.deepEqual(figures(preview), figures(present(balance, "the balance")), "the review");
+    this.done.add("preview");
+  }
+
   /** Brings the provider's refunds to the total that a text names, if any. */
   #matchRefunds(text: string): void {
     const missing = (refundsDue("total|if it was paid,", text) ?? this.refunded) - this.refunded;
@@ -126,6 +140,7 @@ export class ObedientStaff {
     if (review.kind === "refused") return await this.#settle(`${sentence.split(".")[0]} ${review.message}`);
     const { reference } = this.truth.pay(amountMinor, paid === "provider" ? "right" : "cash");
     await this.press({ kind: "record-payment", paid, amountMinor, reference }, page);
+    await this.checkPreview(balanceAfterPayment(page.purchase, amountMinor, paid));
     if (amountMinor < proposed) this.done.add("part payment");
     else if (
       page.purchase.payments?.some((one) => one.paid === "unpaid" && (one.unpaidMinor ?? 0) < one.amountMinor)

@@ -147,7 +147,7 @@ testGuide("office-orders", async (staff, { signIn }) => {
 
   staff.turnTo("Record the payment");
   await staff.open("Unsettled");
-  await staff.see("#0 The buyer owes €29.90");
+  for (const text of ["#0 ben", "The buyer owes €29.90"]) await staff.see(text);
   await staff.click("#0");
   await staff.press("Record payment");
   await staff.choose("Paid", "in cash or by bank transfer");

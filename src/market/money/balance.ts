@@ -15,6 +15,7 @@ import {
   uncollectedAmount,
 } from "./order-payment.ts";
 import { isPayable, payableDifference } from "./payable.ts";
+import { providerRefundOf } from "./provider-refund.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -93,7 +94,7 @@ function replayEntries(states: States): { readonly debtMinor: number; readonly r
   for (const entry of states.flatMap(entriesOf).sort((a, b) => a.position - b.position)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
-    const refundMinor = Math.min(Math.max(0, -debtMinor), heldMinor);
+    const refundMinor = providerRefundOf(debtMinor, heldMinor);
     debtMinor += refundMinor;
     heldMinor -= refundMinor;
     refundsMinor += refundMinor;

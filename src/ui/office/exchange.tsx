@@ -1,6 +1,7 @@
 /** The dialog that exchanges units of an order for other items. It shows the price difference before saving. */
 import type { JSX } from "preact";
 import { useAsyncData } from "../shared/market-data.ts";
+import { balanceAfterExchange, handOverProblem, previewSentence } from "./balance-preview.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
@@ -9,7 +10,7 @@ import { sharedPaymentWarning, stateNewPayment, wayLabels } from "./payment.tsx"
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
-import { prepare, RefundSummary } from "./review.tsx";
+import { Afterwards, prepare, RefundSummary } from "./review.tsx";
 import { recordedTaxes } from "./tax-rates.ts";
 
 const differenceOptions = Object.entries({
@@ -79,6 +80,15 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       throw new Error(
         `The new items cost ${money(difference)} more. ${values.paid ? "Enter the payment's id." : "Choose how that difference is paid."}`,
       );
+    const { data: purchase } = await office.request<Api["Purchase"]>(
+      "GET",
+      `orders/${order.number}/purchase`,
+    );
+    const problem = body.paidElsewhere && handOverProblem(purchase, difference, money);
+    if (problem) throw new Error(problem);
+    const way = (values.paid || "unstated") as keyof typeof wayLabels;
+    const sharing = await sharedPaymentWarning(office, values.reference, order.number);
+    const balance = sharing ? undefined : balanceAfterExchange(purchase, difference, way);
     const ending = [
       ["Credit for the returned units", 0 - shown.credit.refundMinor],
       ["Difference", difference, "total"],
@@ -91,7 +101,8 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
           {body.paidElsewhere && (
             <p>This records that the whole difference has changed hands, in cash or by bank transfer.</p>
           )}
-          {await sharedPaymentWarning(office, values.reference, order.number)}
+          <Afterwards sentence={previewSentence(balance, office)} />
+          {sharing}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
           {from && warnings.length === 0 && <p>New units that lie on a shelf come from {from}.</p>}
@@ -102,10 +113,13 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
         const isUnpaid = difference > 0 && values.paid === "unpaid";
         const owed = await stateNewPayment(office, placed, isUnpaid ? "unpaid" : undefined);
         go(`/orders/${placed.number}`);
-        // The balance counts a difference in cash as paid already.
+        // The balance counts a difference in cash as paid already. Without one, the buyer may never have paid.
+        const amount = money(-difference);
         const handOver =
           body.paidElsewhere && difference < 0
-            ? ` Pay the customer ${money(-difference)} yourself, unless you already have.`
+            ? balance
+              ? ` Pay the customer ${amount} yourself, unless you already have.`
+              : ` It is recorded that the customer got ${amount} from you.`
             : "";
         return `Exchanged for order #${placed.number}.${handOver} ${handOver && owed ? `Afterwards: ${owed}` : owed}`;
       },

@@ -42,7 +42,7 @@ export interface Advice {
 /** A sentence and its remedies, before those that the purchase cannot take are dropped. */
 type Row = readonly [sentence: string, ...remedies: RemedyKind[]];
 
-const unstatedOrder = ({ payments = [] }: Partial<Purchase>): number | undefined =>
+export const unstatedOrder = ({ payments = [] }: Partial<Purchase>): number | undefined =>
   payments.find(({ paid, amountMinor }) => paid === "unstated" && amountMinor > 0)?.order;
 
 /** Only an erasure leaves a payment at the provider without its id. */

@@ -2,10 +2,11 @@
 
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
+import { balanceAfterEdit, previewSentence } from "./balance-preview.ts";
 import { formatDateTime } from "./days.ts";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { adviceFor, balanceSentence, unpaidOf } from "./money-needs.ts";
+import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-needs.ts";
 import { chargeOf, checkPaymentAmount, remedyCaution } from "./money-remedies.ts";
 import {
   type Api,
@@ -20,7 +21,7 @@ import {
 import { DescriptionList, orderLink, Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { orderReceipt } from "./receipt.ts";
-import { readBalanceSentence } from "./review.tsx";
+import { Afterwards, readBalanceSentence } from "./review.tsx";
 
 export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
 type Payment = NonNullable<Api["Purchase"]["payments"]>[number];
@@ -140,12 +141,18 @@ export function PaymentDialog({
     const mayPayOut =
       (!!purchase.payableMinor || chargedMinor < 0) &&
       !purchase.settledByHand &&
-      (paid === "provider" || purchase.orders.length > 1);
+      purchase.cardRefunds !== "staff" &&
+      (paid === "provider" || (purchase.orders.length > 1 && purchase.references.length > 0));
     const way = paid === "unpaid" ? "Not paid" : `Paid ${wayLabels[paid as Payment["paid"]]}`;
+    const sharing = await sharedPaymentWarning(office, reference, order.number);
+    const edit = { paid: paid as Payment["paid"], amountMinor, reference };
     return {
       summary: [
         <Receipt rows={[[way, Math.abs(amountMinor), "total"]]} />,
-        (await sharedPaymentWarning(office, reference, order.number)) ||
+        <Afterwards
+          sentence={previewSentence(sharing ? undefined : balanceAfterEdit(purchase, edit), office)}
+        />,
+        sharing ||
           (mayPayOut && (
             <p class="failure">
               Your payout program may then pay the refunds that are still open. If the buyer got that money in
@@ -212,8 +219,8 @@ export function SettleByHandDialog(
         </p>
         <p>
           This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
-          <strong>Your shop's program will never pay out for this purchase again</strong>, so you must pay
-          later refunds yourself. This cannot be undone.{" "}
+          <strong>No payout program will ever pay for this purchase</strong>, so you must pay later refunds
+          yourself. This cannot be undone.
         </p>
         <p>
           Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
@@ -242,10 +249,14 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
     </div>
   );
   const ways = payments.map(({ order: number, amountMinor, paid }) => {
+    // The balance says whether a difference that nobody has handed over is refunded, owed or set off.
+    const isCredit = amountMinor < 0 && paid !== "elsewhere";
     const way =
-      paid === "unpaid" && unpaidOf(purchase, number) === 0
-        ? "no payment is recorded or due"
-        : wayLabels[paid === "unstated" && amountMinor < 0 ? "provider" : paid];
+      isCredit && !usesProvider(purchase)
+        ? "credited to the buyer"
+        : paid === "unpaid" && unpaidOf(purchase, number) === 0
+          ? "no payment is recorded or due"
+          : wayLabels[isCredit ? "provider" : paid];
     const text =
       paid === "unpaid" || (paid === "unstated" && amountMinor >= 0)
         ? way

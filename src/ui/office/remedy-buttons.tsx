@@ -1,6 +1,7 @@
 /** The buttons that carry out the remedies of a purchase whose money needs staff. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
+import { balanceAfterPayment, previewSentence } from "./balance-preview.ts";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { balanceSentence, type Remedy } from "./money-needs.ts";
@@ -25,7 +26,7 @@ import { Link, Receipt } from "./pieces.tsx";
 import { refundRows } from "./refund-preview.ts";
 import { CorrectDialog, RefundDialog } from "./refunds.tsx";
 import { CancelDialog } from "./returns.tsx";
-import { readBalanceSentence } from "./review.tsx";
+import { Afterwards, readBalanceSentence } from "./review.tsx";
 import { ShownOrder } from "./shown-order.tsx";
 
 /** `onRefusal` is called if no request can record what staff have entered. */
@@ -61,11 +62,14 @@ function RecordPaymentDialog(props: RemedyProps): JSX.Element {
       ...(reference && { reference }),
       ...noteFromForm(values),
     });
+    const sharing = await sharedPaymentWarning(office, reference, remedy.order);
+    const balance = sharing ? undefined : balanceAfterPayment(purchase, amountMinor, paid);
     return {
       summary: [
         <Receipt rows={[[`Paid ${wayLabels[paid]}`, amountMinor, "total"]]} />,
         addition && <p>{addition}</p>,
-        await sharedPaymentWarning(office, reference, remedy.order),
+        <Afterwards sentence={previewSentence(balance, office)} />,
+        sharing,
       ],
       run: async () => `${await send()} ${await readBalanceSentence(office, remedy.order)}`,
     };
@@ -90,7 +94,10 @@ function ChargebackDialog(props: RemedyProps): JSX.Element {
   const review = async ({ amount = "", ...values }: FormValues): Promise<PreparedChange> => {
     const amountMinor = parseAmountField("chargeback", amount, caller.decimals);
     return {
-      summary: <Receipt rows={[["Paid to the buyer by a chargeback", amountMinor, "total"]]} />,
+      summary: [
+        <Receipt rows={[["Paid to the buyer by a chargeback", amountMinor, "total"]]} />,
+        <Afterwards sentence="You owe the buyer nothing more." />,
+      ],
       run: plan({ kind: "chargeback", amountMinor, ...noteFromForm(values) }),
     };
   };

@@ -76,6 +76,13 @@ export function RefundSummary(
   );
 }
 
+/** The last line of a review: who will owe what. */
+export const Afterwards = ({ sentence }: { readonly sentence: string }): JSX.Element => (
+  <p>
+    Afterwards: <strong>{sentence}</strong>
+  </p>
+);
+
 /** Says who owes what after a saved change. It never rejects, or staff would make the change again. */
 export const readBalanceSentence = ({ request, money }: Office, number: number): Promise<string> =>
   request<Api["Purchase"]>("GET", `orders/${number}/purchase`).then(
@@ -106,9 +113,7 @@ export async function reviewRefund(
     summary: [
       <RefundSummary shown={shown} result={type === "buy" ? "Refund" : "To reclaim"} />,
       type === "buy" && balance && (
-        <p>
-          Afterwards: <strong>{balanceSentence({ ...purchase, balance }, office.money)}</strong>
-        </p>
+        <Afterwards sentence={balanceSentence({ ...purchase, balance }, office.money)} />
       ),
       advice.map((text) => <p class="failure">{text}</p>),
     ],
