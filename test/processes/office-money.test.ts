@@ -468,7 +468,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await page.getByRole("link", { name: "Unsettled" }).click();
     await page
       .getByRole("row", {
-        name: new RegExp(`#${number} Refunds .* the same payment is on #${first.number}`),
+        name: new RegExp(`#${number} .*Refunds .* the same payment is on #${first.number}`),
       })
       .waitFor();
     await assertAccessible(page, "unsettled money");
@@ -576,6 +576,52 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     },
   );
 
+  await t.test("an unpaid buyer is handed no difference, and each instalment shows its amount", async () => {
+    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
+    await api("POST", `${order}/payment`, { paid: "unpaid" });
+    for (const amountMinor of [400, 1_000])
+      await api("POST", `${order}/payment`, { paid: "elsewhere", amountMinor });
+    await enter(order, "Edit payment", { Amount: "14" });
+    await page.getByText("€6.00 more, €10.00 in all, in cash or by bank transfer").waitFor();
+    assert.match(await review(), /Afterwards: The buyer owes €50\.00\./);
+    await enter(order, "Exchange", { Teapot: "1" });
+    await pick("New items", "Cup");
+    await field("Tax on Cup").selectOption("No tax");
+    await pays("elsewhere");
+    await press("Review");
+    await dialog.getByText("The buyer still owes €54.00, so do not hand over").waitFor();
+    await pays("unpaid");
+    assert.match(await review(), /Afterwards: The buyer owes €8\.00\./);
+    await save("Exchange");
+    await told("The buyer owes €8.00.");
+  });
+
+  await t.test("a sale at the counter leaves its shelf once, or else stays to be shipped", async () => {
+    for (const isLost of [false, true]) {
+      await enter("orders", "Create order", {});
+      await pick("Items", "Pen");
+      await field("Tax on Pen").selectOption("No tax");
+      await pays("elsewhere");
+      await field("The buyer takes the goods now").check();
+      await field("Taken from").selectOption("south");
+      assert.match(await review(), /Afterwards: Nothing is owed\./);
+      if (isLost) await page.route("**/fulfillments", (route) => route.abort(), { times: 1 });
+      const [before] = await api("GET", "orders?limit=1");
+      await dialog.getByRole("button", { name: "Create order" }).dblclick();
+      await told(isLost ? "The handover may not be saved" : "The goods are handed over. Nothing is owed.");
+      await page.getByText(isLost ? "from south (1)" : "shipped from south (1)", { exact: true }).waitFor();
+      const [{ number, fulfillments = [] }] = await api("GET", "orders?limit=1");
+      assert.deepEqual([number, fulfillments.length], [before.number + 1, isLost ? 0 : 1]);
+    }
+  });
+
+  await t.test("an order's page names the location that units have left", async () => {
+    const order = `orders/${await buy(["Pen"], [], 4)}`;
+    await api("POST", `${order}/fulfillments`, { lines: [{ line: 0, quantity: 2 }], location: "north" });
+    await page.goto(`${market.url}/office#/${order}`);
+    await page.getByText("shipped from north (2), to ship from south (2)").waitFor();
+  });
+
   await t.test("an unpaid order shows no payout, and awaits no payment once it is cancelled", async () => {
     const order = `orders/${(await api("POST", "orders", teapot)).number}`;
     await api("POST", `${order}/payment`, { paid: "unpaid" });
@@ -674,4 +720,35 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     },
   );
   assert.deepEqual(wrong, []);
+});
+
+test("staff who make card refunds find each under Unsettled", { skip: skipWithoutChromium }, async (t) => {
+  const items = [{ name: "Vase", price: 50, quantity: 9 }];
+  const definition = { name: "shop", resource: "items", currency: "EUR", items };
+  const market = await startMarket(t, { standalone: true, definition, words: ["--card-refunds", "staff"] });
+  const { secret } = JSON.parse(
+    (await market.run("key", "add", "Marta", "--scope", "admin", "--json")).stdout,
+  );
+  const browser = await launchChromium();
+  registerCleanup(t, () => browser.close());
+  const page = await browser.newPage({ locale: "en-GB" });
+  page.setDefaultTimeout(25_000);
+  for (const [path, data] of [
+    ["orders", { name: "Vase", quantity: 1, customer: "ada", reference: "pi_1" }],
+    ["orders/0/refunds", { refundMinor: 1_000 }],
+  ] as const) {
+    const headers = { authorization: `Bearer ${secret}` };
+    assert.equal((await page.request.post(`${market.url}/api/-/${path}`, { data, headers })).status(), 200);
+  }
+  await page.goto(`${market.url}/office#/unsettled`);
+  await page.getByLabel("Your key").fill(secret);
+  await page.keyboard.press("Enter");
+  await page.getByRole("row", { name: /^#0 ada .*\d:\d\d.* should total €10\.00.* yourself/ }).waitFor();
+  await page.getByRole("link", { name: "#0" }).click();
+  await page.getByRole("button", { name: "Mark as refunded" }).click();
+  await page.getByRole("dialog").getByText("payment “pi_1”").waitFor();
+  await page.getByRole("dialog").getByRole("button", { name: "Mark as refunded" }).click();
+  await page.getByText("Nothing is owed.").waitFor();
+  await page.getByRole("link", { name: "Unsettled" }).click();
+  await page.getByText("No refund is due").waitFor();
 });

@@ -1,12 +1,42 @@
 /** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
 import type { JSX } from "preact";
+import { previewSentence } from "./balance-preview.ts";
 import type { FormValues } from "./form-values.ts";
-import { DialogButton, Field, type PreparedChange } from "./forms.tsx";
-import { hasConnectorRules, useOffice } from "./office.ts";
+import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
+import { type Api, hasConnectorRules, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { PaidFields, sharedPaymentWarning, stateNewPayment } from "./payment.tsx";
-import { PurchaseFields, PurchaseSummary } from "./purchase-form.tsx";
-import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
-import { prepare } from "./review.tsx";
+import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
+import {
+  computeAdjustments,
+  lookUpEnteredLines,
+  purchaseRequestBody,
+  purchaseTotalMinor,
+  stockWarnings,
+} from "./quote.ts";
+import { Afterwards, prepare } from "./review.tsx";
+
+function CounterFields(): JSX.Element {
+  const { takesGoods } = useFormValues();
+  const selling = useApiGet<readonly Api["Location"][]>("locations").data?.filter(({ sells }) => sells) ?? [];
+  return (
+    <>
+      <Field label="The buyer takes the goods now" name="takesGoods" type="checkbox" />
+      {takesGoods && <LocationField label="Taken from" name="from" among={selling} />}
+    </>
+  );
+}
+
+/**
+ * Records that all units have left. It never rejects, or staff would place the order again. If it fails or never runs,
+ * the order stays under “To ship”. Repeating it is harmless, because it names only the units that are still to ship.
+ */
+async function handOver({ request }: Office, { number, lines }: Order, location?: string): Promise<string> {
+  if (!lines.some(({ unfulfilled }) => unfulfilled)) return "";
+  return await request("POST", `orders/${number}/fulfillments`, { ...(location && { location }) }).then(
+    () => " The goods are handed over.",
+    () => " The handover may not be saved, so check that under “Fulfillments”.",
+  );
+}
 
 export function NewOrderDialog(): JSX.Element {
   const office = useOffice();
@@ -15,20 +45,28 @@ export function NewOrderDialog(): JSX.Element {
     const { shown, save } = await prepare(office, async () => {
       const lines = await lookUpEnteredLines(request, values);
       const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals) };
-      return { path: "orders", body: purchaseRequestBody(purchase, values), shown: purchase };
+      const body = { ...purchaseRequestBody(purchase, values), ...(values.from && { from: [values.from] }) };
+      return { path: "orders", body, shown: purchase };
     });
-    const warnings = await stockWarnings(request, shown.lines);
+    const warnings = await stockWarnings(request, shown.lines, values.from);
+    const sharing = await sharedPaymentWarning(office, values.reference);
+    const amountMinor = values.paid === "unpaid" ? purchaseTotalMinor(shown) : 0;
+    const balance =
+      amountMinor > 0 ? ({ owedBy: "buyer", amountMinor } as const) : ({ owedBy: "nobody" } as const);
     return {
       summary: [
         <PurchaseSummary {...shown} />,
+        <Afterwards sentence={previewSentence(values.paid && !sharing ? balance : undefined, office)} />,
+        values.takesGoods && <p>The goods leave the stock now, and are not listed under “To ship”.</p>,
         warnings.map((text) => <p class="failure">{text}</p>),
-        await sharedPaymentWarning(office, values.reference),
+        sharing,
       ],
       async run() {
         const data = await save();
         const owed = await stateNewPayment(office, data, values.reference ? undefined : values.paid);
+        const goods = values.takesGoods ? await handOver(office, data, values.from) : "";
         go(`/orders/${data.number}`);
-        return `Order #${data.number} is placed. ${owed}`;
+        return `Order #${data.number} is placed.${goods} ${owed}`;
       },
     };
   };
@@ -42,6 +80,7 @@ export function NewOrderDialog(): JSX.Element {
       />
       <Field label="Address" name="address" type="lines" />
       {hasConnectorRules(office) ? <PaidFields /> : <Field label="Payment's id" name="reference" />}
+      <CounterFields />
     </DialogButton>
   );
 }
