@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { present } from "../../src/lib/assert.ts";
+import { balanceAfterPayment } from "../../src/ui/office/balance-preview.ts";
 import { type Advice, adviceFor, balanceSentence, type RemedyKind } from "../../src/ui/office/money-needs.ts";
 import {
   planRemedy,
@@ -84,6 +85,19 @@ export class ObedientStaff {
     return plan;
   }
 
+  /** A review's balance agrees with the books, and with the market's unless that awaits a program's next check. */
+  async checkPreview(preview: Api["Purchase"]["balance"]): Promise<void> {
+    if (preview === undefined) return;
+    const figures = ({ owedBy, amountMinor = 0, providerRefundsMinor = 0 }: typeof preview) =>
+      [owedBy === "shop" ? -amountMinor : amountMinor, providerRefundsMinor] as const;
+    const [debt, refunds] = figures(preview);
+    assert.equal(debt, refunds - this.refunded - this.truth.owed, "the review's debt");
+    const { balance, payout } = await this.purchase();
+    if (payout === undefined || (!payout.current && balance?.providerRefundsMinor !== undefined))
+      assert.deepEqual(figures(preview), figures(present(balance, "the balance")), "the review");
+    this.done.add("preview");
+  }
+
   /** Brings the provider's refunds to the total that a text names, if any. */
   #matchRefunds(text: string): void {
     const missing = (refundsDue("total|if it was paid,", text) ?? this.refunded) - this.refunded;
@@ -105,11 +119,15 @@ export class ObedientStaff {
     this.#matchRefunds(text);
   }
 
-  /** Follows the balance's sentence, which ends each dialog. */
+  /** Follows the balance's sentence, which ends each dialog. Staff who have a list of due refunds leave them to it. */
   async readBalance(hasProgram: boolean): Promise<void> {
-    const sentence = balanceSentence(await this.purchase(), money);
+    const purchase = await this.purchase();
+    const sentence = balanceSentence(purchase, money);
     if (this.refunded > (refundsDue("total", sentence) ?? this.refunded)) await this.#settle(sentence);
-    else if (!(hasProgram && sentence.includes("only if no payout program runs")))
+    else if (
+      purchase.cardRefunds !== "staff" &&
+      !(hasProgram && sentence.includes("only if no payout program runs"))
+    )
       this.#matchRefunds(sentence);
   }
 
@@ -122,6 +140,7 @@ export class ObedientStaff {
     if (review.kind === "refused") return await this.#settle(`${sentence.split(".")[0]} ${review.message}`);
     const { reference } = this.truth.pay(amountMinor, paid === "provider" ? "right" : "cash");
     await this.press({ kind: "record-payment", paid, amountMinor, reference }, page);
+    await this.checkPreview(balanceAfterPayment(page.purchase, amountMinor, paid));
     if (amountMinor < proposed) this.done.add("part payment");
     else if (
       page.purchase.payments?.some((one) => one.paid === "unpaid" && (one.unpaidMinor ?? 0) < one.amountMinor)
@@ -156,6 +175,13 @@ export class ObedientStaff {
     const { sentence, remedies } = advice;
     const offers = (kind: RemedyKind): boolean => remedies.some((remedy) => remedy.kind === kind);
     const debt = amountAfter("buyer owes", sentence);
+    if (offers("mark-refunded")) {
+      assert.ok(await this.truth.isListed(), "a due refund is listed");
+      this.#matchRefunds(sentence);
+      await this.press({ kind: "mark-refunded" }, page);
+      assert.equal(balanceSentence(await this.purchase(), money), "Nothing is owed.");
+      return true;
+    }
     if (buyer.pays === "nothing" && (await this.#giveUp(advice, debt ?? 0))) return true;
     if (offers("record-payment")) await this.#collect(page, sentence, buyer);
     else if (offers("chargeback") && buyer.chargebackBeyond !== undefined)
