@@ -224,8 +224,8 @@ export function SettleByHandDialog(
         </p>
         <p>
           Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
-          for any money that the buyer keeps. What you then pay or collect is in no export, so enter it in
-          your own books.
+          for any money that the buyer keeps. The cash book lists this settlement with its debt, but not what
+          you then pay or collect, so enter that in your own books.
         </p>
         <NoteField />
       </DialogButton>
