@@ -55,7 +55,14 @@ export function movementAt(state: OrderState, position: number): CashMovement | 
  * payment, because a later change of theirs would alter a closed day.
  */
 export function balanceBeforeSettlement(purchase: readonly OrderState[], position: number): Balance {
-  const states = statesBefore(purchase, position);
+  // An erasure leaves only its own event to say that an order had a payment's id, so that event counts whenever it came.
+  const states = purchase.flatMap((state) =>
+    statesBefore([state], position).map((earlier) => ({
+      ...earlier,
+      events:
+        state.events?.filter((event) => event.position < position || event.kind === "payment-erased") ?? [],
+    })),
+  );
   const known = numbersOf(states);
   const missingOrders = states.flatMap(linkedOrders).filter((number) => !known.includes(number));
   return balanceOf({ states, missingOrders }, false);

@@ -104,3 +104,18 @@ test("a settlement is one row with the debt that it ended, even if another order
     "2026-12-30,settlement,3,,,USD,,nobody,,",
   ]);
 });
+
+test("an erasure leaves the debt that a settlement ended", async (t) => {
+  const { ok, buy, settle, exported } = await openShop(t);
+  await buy({ name: "Bowl", customer: "ada", reference: "pi_1" });
+  await ok("POST /orders/0/exchange", {
+    return: [{ line: 0, quantity: 1 }],
+    lines: [{ name: "Vase", quantity: 1 }],
+  });
+  await ok("POST /orders/1/payment", { paid: "unpaid" });
+  await settle(0);
+  assert.deepEqual(await exported(), ["2026-12-30,settlement,0,ada,,USD,,buyer,80,"]);
+
+  await ok("POST /customers/forget", { customer: "ada" });
+  assert.deepEqual(await exported(), ["2026-12-30,settlement,0,,,USD,,buyer,80,"]);
+});
