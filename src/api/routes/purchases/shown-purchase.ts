@@ -13,6 +13,7 @@ import {
 } from "../../../market/money/order-payment.ts";
 import {
   confirmedAmount,
+  isPayable,
   newlyPayableAmount,
   payableAmount,
   providerBalance,
@@ -155,6 +156,15 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   return amountMinor > 0 ? { reason: "unconfirmed", amountMinor } : undefined;
 }
 
+/** Once a confirmed refund is corrected, the confirmed amount no longer tells whether the provider's refunds are right. */
+function correctedNeed({ balance, payout }: Figures, states: readonly OrderState[]): Need | undefined {
+  if (payout === undefined || balance.providerRefundsMinor === undefined) return undefined;
+  const isCorrected = states
+    .flatMap(refundSteps)
+    .some((step) => step.kind === "reversal" && isPayable(step) && step.position > payout.position);
+  return isCorrected ? { reason: "unconfirmed", amountMinor: balance.providerRefundsMinor } : undefined;
+}
+
 /**
  * A shop need not record outcomes, so an unconfirmed refund counts only on request, if staff make the refunds, or after
  * an outcome that needed staff.
@@ -166,7 +176,10 @@ export function purchaseForApi(
   withUnconfirmed = false,
 ) {
   const figures = figuresOf(purchase, sharedWith);
-  const need = needOf(figures, purchase.states);
+  // A program compares again after every correction, but staff look only at what is listed.
+  const need =
+    needOf(figures, purchase.states) ??
+    (cardRefunds === "staff" ? correctedNeed(figures, purchase.states) : undefined);
   const wasOpen = figures.payout !== undefined && figures.payout.outcome !== "settled";
   return {
     ...figures,
