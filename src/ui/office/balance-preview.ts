@@ -90,12 +90,14 @@ export const previewSentence = (
 
 /** Says why a difference cannot be handed to a buyer who has yet to pay, or returns undefined if it can. */
 export function handOverProblem(
-  purchase: Purchase,
+  purchase: Pick<Purchase, "balance">,
   differenceMinor: number,
   money: Office["money"],
 ): string | undefined {
   const { owedBy, amountMinor = 0 } = purchase.balance ?? {};
-  return differenceMinor < 0 && owedBy === "buyer"
-    ? `The buyer still owes ${money(amountMinor)}, so do not hand over the difference. Choose “not yet”, which deducts the ${money(-differenceMinor)} from that debt.`
-    : undefined;
+  if (differenceMinor >= 0 || owedBy !== "buyer") return undefined;
+  const difference = `the ${money(-differenceMinor)}`;
+  const deduction =
+    amountMinor < -differenceMinor ? `that debt from ${difference}` : `${difference} from that debt`;
+  return `The buyer still owes ${money(amountMinor)}, so do not hand over the difference. Choose “not yet”, which deducts ${deduction}.`;
 }
