@@ -45,7 +45,7 @@ function debtText({ settled, note }: Row, money: Money): ComponentChildren {
   const refunds =
     providerRefundsMinor === undefined
       ? undefined
-      : `The provider should have refunded ${money(providerRefundsMinor)} by then, which was not confirmed.`;
+      : `Refunds of ${money(providerRefundsMinor)} were recorded by then, but not confirmed as made.`;
   return withDetails(debts[owedBy], refunds, note);
 }
 
