@@ -510,7 +510,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await dialog.getByText("The chargeback paid only a part").waitFor();
       await press("Close");
       await unsettled.getByRole("button", { name: "Settle by hand" }).click();
-      await dialog.getByText(/stop counting the purchase as unpaid.*in no export/).waitFor();
+      await dialog
+        .getByText(/stop counting the purchase as unpaid.*not what you then pay or collect/)
+        .waitFor();
       await save("Settle for good");
       await told("pay the other €36.00");
       await unsettled.waitFor({ state: "detached" });

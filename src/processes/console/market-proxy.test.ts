@@ -12,9 +12,11 @@ test("the console's allowlist includes the calls that the order page makes, and 
     "purchase/settle",
     "fulfillments",
     "fulfillments/cancel",
+    "purchase/outcome",
   ])
     assert.ok(isAllowedConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
   assert.ok(isAllowedConsoleCall("PATCH", "-/orders/7", "stocks"));
+  assert.ok(isAllowedConsoleCall("GET", "-/reports/cash-book", "stocks"));
   for (const path of ["-/keys", "-/access", "-/orders/7/../../keys"])
     for (const method of ["GET", "POST", "PATCH"])
       assert.ok(!isAllowedConsoleCall(method, path, "stocks"), path);
