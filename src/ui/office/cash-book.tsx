@@ -29,7 +29,7 @@ const kindLabels: Readonly<Record<Row["kind"], string>> = {
   settlement: "Settled by hand",
 };
 
-const withDetails = (text: string, ...details: (string | undefined)[]): ComponentChildren => [
+const withDetails = (text: ComponentChildren, ...details: (string | undefined)[]): ComponentChildren => [
   text,
   details.map((detail) => detail !== undefined && <small>{detail}</small>),
 ];
@@ -63,7 +63,7 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
         keyOf={({ position }) => position}
         columns={[
           ["Entered", ({ at }) => formatDateTime(at)],
-          ["Order", ({ order }) => orderLink(order)],
+          ["Order", ({ order }) => orderLink(order), "unbroken"],
           ["Customer", ({ customer }) => customer ?? "–"],
           ...own,
           ["By", ({ by }) => actorText(by), "wraps extra"],
@@ -90,7 +90,11 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
       {table(
         "Payments and refunds",
         rows.filter(({ kind }) => kind !== "settlement"),
-        ["What", ({ kind, reference, note }) => withDetails(kindLabels[kind], reference, note)],
+        [
+          "What",
+          ({ kind, reference, note }) =>
+            withDetails(<span class="unbroken">{kindLabels[kind]}</span>, reference, note),
+        ],
         ["Amount", ({ amountMinor = 0 }) => money(amountMinor), "number"],
       )}
       {settlements.length > 0 &&
