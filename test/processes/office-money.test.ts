@@ -596,6 +596,29 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await told("The buyer owes €8.00.");
   });
 
+  await t.test("a buyer who has paid a deposit is handed no more than that", async () => {
+    const order = `orders/${(await api("POST", "orders", teapot)).number}`;
+    await api("POST", `${order}/payment`, { paid: "unpaid" });
+    await api("POST", `${order}/payment`, { paid: "elsewhere", amountMinor: 2_000 });
+    for (const [action, fields] of [
+      ["Refund", { "Refund amount": "64" }],
+      ["Return units", { Teapot: "1" }],
+      ["Cancel the order", {}],
+    ] as const) {
+      await enter(order, action, fields);
+      await dialog.getByLabel("Paid elsewhere:").check();
+      await press("Review");
+      await dialog.getByText(/still owes €44\.00.*Untick.*You then owe the buyer €20\.00/).waitFor();
+    }
+    await dialog.getByLabel("Paid elsewhere:").uncheck();
+    assert.match(await review(), /Afterwards: You owe the buyer €20\.00\./);
+    await save("Cancel the order");
+    await enter(order, "Settle by hand", {});
+    await save("Settle for good");
+    await page.goto(`${market.url}/office#/cash`);
+    await page.getByText("You owed the buyer €20.00.").waitFor();
+  });
+
   await t.test("a sale at the counter leaves its shelf once, or else stays to be shipped", async () => {
     for (const isLost of [false, true]) {
       await enter("orders", "Create order", {});

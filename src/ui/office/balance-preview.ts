@@ -88,16 +88,39 @@ export const previewSentence = (
 ): string =>
   balance ? balanceSentence({ balance, cardRefunds }, money) : "Who owes what is shown once this is saved.";
 
-/** Says why a difference cannot be handed to a buyer who has yet to pay, or returns undefined if it can. */
+/** Money that a review is about to record as given to the buyer outside the provider. */
+export interface HandOver {
+  readonly kind: "exchange" | "return" | "cancellation" | "refund";
+  readonly amountMinor: number;
+  readonly reference?: string | undefined;
+}
+
+/**
+ * Says why the money cannot be handed over and what to do instead, or returns undefined if it can. A credit first lowers
+ * the buyer's debt, so the shop owes all of it only to a buyer who has none. A chargeback is exempt, because the bank
+ * takes it whatever the buyer owes. It is entered as a refund with the dispute's id.
+ */
 export function handOverProblem(
-  purchase: Pick<Purchase, "balance">,
-  differenceMinor: number,
+  purchase: Pick<Purchase, "balance" | "payments">,
+  { kind, amountMinor, reference }: HandOver,
   money: Office["money"],
 ): string | undefined {
-  const { owedBy, amountMinor = 0 } = purchase.balance ?? {};
-  if (differenceMinor >= 0 || owedBy !== "buyer") return undefined;
-  const difference = `the ${money(-differenceMinor)}`;
-  const deduction =
-    amountMinor < -differenceMinor ? `that debt from ${difference}` : `${difference} from that debt`;
-  return `The buyer still owes ${money(amountMinor)}, so do not hand over the difference. Choose “not yet”, which deducts ${deduction}.`;
+  const { owedBy, amountMinor: debtMinor = 0 } = purchase.balance ?? {};
+  if (amountMinor <= 0 || owedBy !== "buyer") return undefined;
+  const hasProvider = usesProvider(purchase);
+  if (hasProvider && kind === "refund" && reference) return undefined;
+  const [credit, restMinor] = [`the ${money(amountMinor)}`, amountMinor - debtMinor];
+  const remedy = kind === "exchange" ? "Choose “not yet”" : "Untick “Paid elsewhere”";
+  const deduction = restMinor > 0 ? `that debt from ${credit}` : `${credit} from that debt`;
+  return [
+    `The buyer still owes ${money(debtMinor)}, so do not hand over ${credit}.`,
+    `${remedy}, which deducts ${deduction}.`,
+    restMinor > 0 && `You then owe the buyer ${money(restMinor)}.`,
+    restMinor > 0 && !hasProvider && "Press “Settle by hand” on the order's page, and hand over only that.",
+    hasProvider &&
+      kind !== "exchange" &&
+      "If this is a chargeback, record it under “Refund”, with the dispute's id as the reference.",
+  ]
+    .filter(Boolean)
+    .join(" ");
 }

@@ -84,7 +84,8 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       "GET",
       `orders/${order.number}/purchase`,
     );
-    const problem = body.paidElsewhere && handOverProblem(purchase, difference, money);
+    const problem =
+      body.paidElsewhere && handOverProblem(purchase, { kind: "exchange", amountMinor: -difference }, money);
     if (problem) throw new Error(problem);
     const way = (values.paid || "unstated") as keyof typeof wayLabels;
     const sharing = await sharedPaymentWarning(office, values.reference, order.number);

@@ -50,7 +50,7 @@ const hasErasedPayment = ({ payments = [] }: Purchase): boolean =>
   payments.some(({ paid, reference }) => paid === "provider" && reference === undefined);
 
 /** Whether money went to the provider, as far as is recorded. */
-export const usesProvider = ({ payments = [] }: Purchase): boolean =>
+export const usesProvider = ({ payments = [] }: Pick<Purchase, "payments">): boolean =>
   payments.some(({ paid, amountMinor }) => paid === "provider" && amountMinor > 0);
 
 /** What the buyer has yet to pay for one order of the purchase. */

@@ -1,6 +1,7 @@
 /** The second step of the dialogs that move money: the amounts are shown first, and only what was shown is saved. */
 
 import type { JSX } from "preact";
+import { handOverProblem } from "./balance-preview.ts";
 import type { PreparedChange } from "./forms.tsx";
 import { balanceSentence } from "./money-needs.ts";
 import {
@@ -102,6 +103,12 @@ export async function reviewRefund(
     isCheckedByMarket: hasConnectorRules(office),
   });
   const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
+  // A correction says what happened earlier, so today's balance cannot judge it.
+  if (shown.paidElsewhere && kind !== "correction") {
+    const handOver = { kind, amountMinor: shown.refundMinor, reference: asked.reference };
+    const problem = handOverProblem(purchase, handOver, office.money);
+    if (problem) throw new Error(problem);
+  }
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
     const remedy =
       exchangedFor === undefined
