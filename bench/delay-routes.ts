@@ -198,6 +198,9 @@ const orderCases = [
       return { query: `by=${by}&from=${day(days - 2)}&to=${day(-1)}&timeZone=Europe/Berlin` };
     }),
   ),
+  ...["limit=1000", "format=csv"].map((query) =>
+    requestCase("GET /reports/cash-book", query, () => ({ query })),
+  ),
   delayCase("POST /customers/forget", "20,000 orders", async (shop) => async () => {
     let erased = 0;
     for (let next: string | undefined = "0"; next !== undefined; ) {

@@ -37,6 +37,7 @@ test("every paged route is followed by its Link header, which keeps the filters"
       ["/stocks", { name, priceMinor: 1, quantity: 9, requiresShipping: true }],
       ["/stocks", { name: rare, priceMinor: 1, quantity: 0 }],
       ["/orders", line],
+      [`/orders/${i}/payment`, { paid: "elsewhere" }],
       ["/holds", line],
       ["/waiting-list", { ...line, name: rare }],
       ["/sales", { name: `drop-${i}`, items: [name], opensAt: "2099-01-01T00:00:00Z" }],
