@@ -60,6 +60,6 @@ export class FindingList {
 
   /** Removes a question's choices if the request lacks the parameter `job`, because it then cannot send answers. */
   #withUsableChoices(found: Finding): Finding {
-    return this.#job.isKindExplicit || !found.details.choices ? found : found.with({ choices: [] });
+    return this.#job.canAnswer || !found.details.choices ? found : found.with({ choices: [] });
   }
 }

@@ -1,6 +1,14 @@
 /**
  * An import's job says what the uploaded file is for, such as a delivery or a stock count. It is built from the
  * request's parameters. Every stage uses it to decide which findings (reports about the file) stop the import.
+ *
+ *     the request has          kind                        the import
+ *     job=edit, or nothing     edit                        adds and updates items
+ *     job=receive              receive                     adds the file's units to the stock
+ *     job=count                count                       replaces the stock
+ *     delivery, and no job     receive-without-questions   like `receive`, but trusts the headings and only warns
+ *     setStock, and no job     edit-and-set-stock          like `edit`, and also replaces the stock
+ *     a table of parcels       track                       records that the parcels are shipped
  */
 import { present } from "../../../lib/assert.ts";
 import type { Finding } from "./finding.ts";
@@ -10,12 +18,11 @@ import { type FindingCode, findingCodes, type JobKind, type Verdicts } from "./f
 export type Answers = ReadonlyMap<string, string>;
 
 export interface Job {
-  readonly kind: JobKind;
+  readonly kind: JobKind | "receive-without-questions" | "edit-and-set-stock";
   /**
-   * Whether the request has the parameter `job`. If not, `kind` is inferred from other parameters: `delivery` gives
-   * `receive`, `setStock` gives `count`, and a file of items with neither gives `edit`.
+   * Whether the request can answer questions. A request to import items can do so only if it has the parameter `job`.
    */
-  readonly isKindExplicit: boolean;
+  readonly canAnswer: boolean;
   /** Whether the request has the parameter `ask`, which turns on the questions that `findingCodes` marks "may ask". */
   readonly includesOptionalQuestions?: boolean;
   /**
@@ -26,24 +33,23 @@ export interface Job {
   readonly answers: Answers;
 }
 
-/**
- * Whether the request explicitly names a delivery or a stock count. The columns of such a file are chosen by their
- * contents as well as their headings.
- */
-export const isStockJob = ({ kind, isKindExplicit }: Job): boolean =>
-  isKindExplicit && (kind === "receive" || kind === "count");
+/** The column of `findingCodes` that applies to the job. */
+export function baseKindOf({ kind }: Job): JobKind {
+  if (kind === "receive-without-questions") return "receive";
+  return kind === "edit-and-set-stock" ? "count" : kind;
+}
 
-/** Whether the request has `setStock` and no `job`. Its kind is `count`, but unlike `job=count` it edits items too. */
-export const editsItemsAndSetsStock = ({ kind, isKindExplicit }: Job): boolean =>
-  kind === "count" && !isKindExplicit;
+export const addsToStock = (job: Job): boolean => baseKindOf(job) === "receive";
+export const replacesStock = (job: Job): boolean => baseKindOf(job) === "count";
+export const changesOnlyStock = (job: Job): boolean => addsToStock(job) || job.kind === "count";
+export const isReceiveOrCount = ({ kind }: Job): boolean => kind === "receive" || kind === "count";
 
 /** Whether a finding with this code stops the import. One that does not is reported as a warning. */
 export function stopsImport(job: Job, code: FindingCode): boolean {
-  const [verdictByJob]: readonly [Verdicts, string] = findingCodes[code];
-  const verdict = present(verdictByJob[job.kind], `a verdict on ${code} in ${job.kind}`);
-  // By default, only a request that names its job is asked questions, because no other request can send answers.
-  if (verdict === "asks") return job.questionOverrides?.[code] ?? job.isKindExplicit;
-  if (verdict === "may ask") return job.isKindExplicit && job.includesOptionalQuestions === true;
+  const [verdictByKind]: readonly [Verdicts, string] = findingCodes[code];
+  const verdict = present(verdictByKind[baseKindOf(job)], `a verdict on ${code} in ${job.kind}`);
+  if (verdict === "asks") return job.questionOverrides?.[code] ?? job.canAnswer;
+  if (verdict === "may ask") return job.canAnswer && job.includesOptionalQuestions === true;
   return verdict === "refuses";
 }
 

@@ -24,7 +24,7 @@ export const importLimits = {
    * An import checks whether new items' names resemble those of existing items. This is the maximum number of new names
    * to check. If a resemblance only causes a warning (`similar=warn`), it also limits the existing items to compare.
    */
-  comparedTitlesMax: 20_000,
+  comparedNamesMax: 20_000,
   /**
    * How many times an import may repeat its comparison of the file with the market. One repetition is needed if
    * seemingly new rows turn out to be existing items with corrected names, and another to match those items' options.

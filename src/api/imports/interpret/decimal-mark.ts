@@ -12,10 +12,9 @@ import {
 import { priceDecimalMark } from "../cells/price-decimal-mark.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { decimalRemedy } from "../findings/remedies.ts";
-import { type PausableIterable, visitRecords } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
-import { numberColumns } from "./columns/item-columns.ts";
+import { numberFields } from "./columns/item-fields.ts";
 import { isAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
 import type { TableHeader } from "./table-header.ts";
 
@@ -33,7 +32,7 @@ import type { TableHeader } from "./table-header.ts";
  *    Other ignored columns are no evidence, because `4.10` may be a date there.
  */
 export async function findDecimalMark(
-  records: PausableIterable<TableRecord>,
+  records: AsyncIterable<TableRecord>,
   { columns, perLocationColumns, headings }: TableHeader,
   { currency, decimals }: { readonly currency: string; readonly decimals: number },
 ): Promise<DecimalMark | Finding> {
@@ -48,13 +47,15 @@ export async function findDecimalMark(
   let impliedMarkOf: ReturnType<typeof priceDecimalMark> | undefined;
   const exportedIndex = columns.get("exported");
   const numberIndexes = [
-    ...numberColumns.flatMap((column) => columns.get(column) ?? []),
+    ...numberFields.flatMap((column) => columns.get(column) ?? []),
     ...perLocationColumns.map(({ columnIndex }) => columnIndex),
   ];
   const ignoredMoneyIndexes = (columns.has("price") ? [] : headings).flatMap((heading, columnIndex) =>
     isPriceHeading(heading) || isAmountHeading(heading) ? columnIndex : [],
   );
-  const rowCount = await visitRecords(records, ({ line, cells }) => {
+  let hasRows = false;
+  for await (const { line, cells } of records) {
+    hasRows = true;
     for (const columnIndex of ignoredMoneyIndexes) {
       const found = detectCellDecimalMark(cells[columnIndex] ?? "");
       if (found === "," || found === ".") impliedMarks.add(found);
@@ -84,8 +85,8 @@ export async function findDecimalMark(
       for (const mark of [",", "."] as const)
         if (readNumber(cell, { mark, decimals, currency }) === exportedPrice) exportedMarks.add(mark);
     }
-  });
-  if (rowCount === 0) return finding.unreadableFile`There are no rows below the column names.`;
+  }
+  if (!hasRows) return finding.unreadableFile`There are no rows below the column names.`;
   const [exportedMark, secondExportedMark] = exportedMarks;
   if (exportedMark !== undefined && secondExportedMark === undefined) return exportedMark;
   const [mark = ".", secondMark] = certainMarks.size > 0 ? certainMarks : impliedMarks;

@@ -10,7 +10,7 @@ import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { dataRecords, visitRecords } from "../read/data-records.ts";
+import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { adviceIfImportWasWrong } from "../read/hidden-parts.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
@@ -24,9 +24,10 @@ import type { TableHeader } from "./table-header.ts";
  * the quantity: a single column, or one column for each location.
  */
 export async function editedOnHandQuestion(
-  { bytes, encoding, header }: FoundTable<TableHeader>,
+  table: FoundTable<TableHeader>,
   chosen: QuantityCandidate,
 ): Promise<Finding | undefined> {
+  const { header } = table;
   const { headings, columns, perLocationColumns } = header;
   const indexOf = (heading: (typeof readOnlyStockHeadings)[number]): number => headings.indexOf(heading);
   const [committedIndex, onHandIndex] = [indexOf("committed read-only"), indexOf("on hand read-only")];
@@ -36,7 +37,7 @@ export async function editedOnHandQuestion(
     (i) => perLocationColumns.find(({ columnIndex }) => columnIndex === i)?.name ?? defaultLocation,
   );
   let firstAmbiguousLine: number | undefined;
-  await visitRecords(dataRecords(bytes, encoding, header), (record) => {
+  for await (const record of dataRecords(table)) {
     // A column that the file lacks has no index, or the index -1. It reads like an empty cell.
     const units = (columnIndex = -1): number | undefined => readInteger(record.cells[columnIndex] ?? "");
     // The cell `as exported` records the quantities at the time of the export. If a row lacks that cell, no edit can be
@@ -55,7 +56,7 @@ export async function editedOnHandQuestion(
     const unambiguousOnHand = sum(exportedQuantities) + (isUnedited ? 0 : (units(committedIndex) ?? 0));
     const onHand = units(onHandIndex);
     if (onHand !== undefined && onHand !== unambiguousOnHand) firstAmbiguousLine ??= record.line;
-  });
+  }
   if (firstAmbiguousLine === undefined) return undefined;
   const heading = headings[onHandIndex] ?? "";
   const choices = [

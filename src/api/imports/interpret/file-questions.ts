@@ -8,16 +8,17 @@
  * Both `Qty` and `Qty received` could be the quantity, so they are *candidates*. Their numbers differ, which raises
  * the question "Which column has the units that arrived?". If both columns said 10, that question would not arise.
  *
- * The caller decides whether a question stops the import or becomes a warning. A request that says `job=receive` or
- * `job=count` gets its questions from stock-file.ts instead.
+ * The caller decides whether a question stops the import or becomes a warning. This file serves all jobs on items
+ * except `receive` and `count`, whose questions are in stock-file.ts.
  */
 
 import { type Finding, finding } from "../findings/finding.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
+import { findCandidateColumns } from "./candidate-columns.ts";
 import { saysCounted, saysDelivered } from "./columns/stock-headings.ts";
 import { otherJobQuestion } from "./other-job-question.ts";
-import { type ComparisonOptions, compareCandidates, findCandidateColumns } from "./quantity-candidates.ts";
+import { type ComparisonOptions, compareCandidates } from "./quantity-candidates.ts";
 import { candidateChoiceMatters, hiddenQuantityQuestion, quantityQuestion } from "./quantity-question.ts";
 import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 import { unitsQuestion } from "./units-question.ts";
@@ -27,17 +28,16 @@ type QuestionOptions = ComparisonOptions & { readonly currency: string };
 /** One entry for each check: its question, or `undefined` if the check found nothing to ask. */
 type Questions = (Finding | undefined)[];
 
-/** Runs the checks for the file's job: a delivery (`receive`), a stock count (`count`), or an edit of the items. */
 export async function findFileQuestions(
   table: FoundTable<TableHeader>,
   options: QuestionOptions,
 ): Promise<Questions> {
   const { kind } = options.job;
   const hasQuantities = quantityColumnIndexes(table.header).length > 0;
-  if (kind === "receive") return await deliveryQuestions(table, options);
-  // A count without quantities changes no stock, so it is checked like an edit.
-  if (kind === "count" && hasQuantities) return await countQuestions(table, options);
-  return editQuestions(table, options.currency);
+  if (kind === "receive-without-questions") return await deliveryQuestions(table, options);
+  // A file without quantities changes no stock, so it is checked like an edit.
+  if (kind === "edit-and-set-stock" && hasQuantities) return await countQuestions(table, options);
+  return editQuestions(table, options);
 }
 
 async function deliveryQuestions(
@@ -63,8 +63,8 @@ async function countQuestions(table: FoundTable<TableHeader>, options: QuestionO
   return [aboutHiddenRows, aboutColumn, otherJobQuestion("count", table, quantityHeadings)];
 }
 
-function editQuestions(table: FoundTable<TableHeader>, currency: string): Questions {
-  const aboutHiddenRows = hiddenRowsQuestion({ kind: "edit" }, table);
+function editQuestions(table: FoundTable<TableHeader>, { job, currency }: QuestionOptions): Questions {
+  const aboutHiddenRows = hiddenRowsQuestion({ ...job, kind: "edit" }, table);
   // In an edit, any heading may suggest that the file is really a delivery or a count.
   const aboutJob = otherJobQuestion("edit", table, table.header.headings);
   return [aboutHiddenRows, aboutJob ?? possibleInvoiceQuestion(table, currency)];

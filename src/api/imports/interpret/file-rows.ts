@@ -4,20 +4,18 @@
  */
 
 import { exceedsNameLength } from "../../../market/values/names.ts";
-import { requestLimits } from "../../../market/values/request-limits.ts";
 import { formulaProblem } from "../cells/cell-text.ts";
 import { totalNamePattern } from "../cells/total-words.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { WarningCollector } from "../findings/warning-collector.ts";
-import { type PausableIterable, recordProblem, visitRecords, yieldPoint } from "../read/data-records.ts";
+import { recordProblem } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import type { ItemFileRow, RowCells } from "./columns/item-row.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import { type ItemFileRow, type RowCells, rowQuantities } from "./columns/item-row.ts";
 import { readItemRow } from "./columns/read-item-row.ts";
 import { contradicts } from "./columns/rival-columns.ts";
 import type { RowFormat } from "./columns/row-numbers.ts";
-import { LocationRowMerger } from "./location-rows.ts";
 import type { ShopRowConverter } from "./shop-rows.ts";
 import type { NonItemDetector, StockDetailsReader } from "./stock-rows.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -32,7 +30,7 @@ export type FileRow = ItemFileRow | SkippedRow | Finding;
 
 /** Picks a record's cells by item field, and those of the per-location quantity columns. */
 export function pickCells(record: readonly string[], header: TableHeader): RowCells {
-  const cells: ColumnCells = {};
+  const cells: FieldTexts = {};
   for (const [field, index] of header.columns) cells[field] = record[index] ?? "";
   const locationCells = header.perLocationColumns.map(({ name, columnIndex }) => ({
     location: name,
@@ -41,7 +39,7 @@ export function pickCells(record: readonly string[], header: TableHeader): RowCe
   return { cells, locationCells };
 }
 
-interface ReadContext {
+export interface ReadContext {
   readonly header: TableHeader;
   readonly rowFormat: RowFormat;
   /**
@@ -64,20 +62,13 @@ interface ReadContext {
   readonly stockDetailsReader: StockDetailsReader | undefined;
 }
 
-/**
- * Yields the parsed rows. A row named `Total` whose quantity or price is the sum of the rows above is an error. A
- * `yieldPoint` among the records is passed on. It tells the consumer to let the event loop run.
- */
-export function* readRows(
-  records: PausableIterable<TableRecord>,
+/** Yields the parsed rows. A row named `Total` whose quantity or price is the sum of the rows above is an error. */
+export async function* readRows(
+  records: AsyncIterable<TableRecord>,
   context: ReadContext,
-): PausableIterable<FileRow> {
+): AsyncIterable<FileRow> {
   const sums = { priceMinor: 0, quantity: 0 };
-  for (const record of records) {
-    if (record === yieldPoint) {
-      yield record;
-      continue;
-    }
+  for await (const record of records) {
     const { line } = record;
     const row = readRecord(record, context);
     if (row === undefined) continue;
@@ -85,9 +76,9 @@ export function* readRows(
       yield row instanceof Finding ? row.at(line) : row;
       continue;
     }
-    // One quantity per row suffices to recognize a total. `row.quantity` is the stock at the location `default`. If the
-    // row has none, the first of its stocks at other locations (`row.stocks`) is used.
-    const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
+    // One quantity per row suffices to recognize a total.
+    const quantity = rowQuantities(row)[0]?.quantity;
+    const { name = "", sku = "", priceMinor } = row;
     const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
     if (totalNamePattern.test(name + sku) && isSum) {
       yield finding.totalRow`${{ name: name + sku }} is the sum of the rows above, not an item. Delete this row.`.at(
@@ -115,20 +106,19 @@ function readRecord(
   const warn = (warning: Finding): void => warnings.add(line, warning);
   const nonItem = nonItemDetector?.(cells);
   if (nonItem instanceof Finding) return nonItem;
-  const converted = nonItem?.skipReason ?? converter.read(cells, pickCells(cells, header), warn);
-  // A string is the reason for skipping the row.
-  if (typeof converted === "string") {
-    warn(finding.skippedRow`The row is skipped, because ${converted}.`);
+  const converted = nonItem ?? converter.read(cells, pickCells(cells, header), warn);
+  if ("skipReason" in converted) {
+    warn(finding.skippedRow`The row is skipped, because ${converted.skipReason}.`);
     return { line, isSkipped: true };
   }
   const row = converted.problem ?? readItemRow(line, converted, rowFormat, warn);
   if (row instanceof Finding) return row;
   if (row === undefined) return unnamedRowProblem(cells, nonItemDetector !== undefined);
   // A row is invalid if a value could not be parsed, or if a cell that the import reads has a formula's error.
-  let valueProblem = row.invalid;
+  let valueProblem = row.unreadableCell;
   for (const index of [...header.columns.values(), ...converter.columnIndexesRead])
     valueProblem ??= formulaProblem(header.headings[index] ?? "", cells[index] ?? "")?.at(line);
-  if (valueProblem) return skipUnknown ? { ...row, invalid: valueProblem } : valueProblem;
+  if (valueProblem) return skipUnknown ? { ...row, unreadableCell: valueProblem } : valueProblem;
   if (header.productIdColumnIndex === undefined) return row;
   // Bazaar 0.3 stored the cell under `Product ID` as the sku, so an existing item may have this cell as its sku.
   const productIdCell = withoutNumberMarker(cells[header.productIdColumnIndex] ?? "");
@@ -145,25 +135,4 @@ function unnamedRowProblem(cells: readonly string[], mayBeTotal: boolean): Findi
   return mayBeTotal
     ? finding.malformedRow`The row has a quantity, but no item. Fill in its sku. If the row is only a total, delete it.`
     : finding.malformedRow`The row has neither a name nor a sku. Add one, or delete the row.`;
-}
-
-/** Merges each item's per-location rows into one row. This keeps all rows in memory. */
-export async function mergeLocationRows(rows: PausableIterable<FileRow>): Promise<readonly FileRow[]> {
-  const items = new LocationRowMerger();
-  const skippedOrFindings: FileRow[] = [];
-  const { itemsMax } = requestLimits;
-  const isFull = (): boolean => items.rows.length + skippedOrFindings.length > itemsMax;
-  await visitRecords(rows, (row) => {
-    if (isFull()) return;
-    if (row instanceof Finding || "isSkipped" in row) skippedOrFindings.push(row);
-    else {
-      const conflict = items.add(row);
-      if (conflict !== undefined) skippedOrFindings.push(conflict);
-    }
-  });
-  if (isFull())
-    return [
-      finding.tooLarge`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
-    ];
-  return [...skippedOrFindings, ...items.rows];
 }

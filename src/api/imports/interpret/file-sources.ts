@@ -5,8 +5,9 @@
  * the market, and whether several of the file's items have the same sku.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import { findSourcesOfItem, type Platform, type SourcesOfItem } from "./item-source.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import type { ShopKeys } from "./columns/row-identity.ts";
+import { findShopKeys, type Platform } from "./item-source.ts";
 import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 import { genericTableSystem } from "./table-variant.ts";
 
@@ -21,7 +22,11 @@ export class FileSources {
   constructor(format: ShopFormat) {
     // A platform's formats, such as `shopify-products` and `shopify-inventory`, share their sources.
     const system = format.name.replace(/-.*/, "");
-    this.#platform = { system, hasGloballyUniqueIds: format.hasGloballyUniqueIds === true };
+    this.#platform = {
+      system,
+      hasGloballyUniqueIds: format.hasGloballyUniqueIds === true,
+      hasNoIds: format.hasNoIds === true,
+    };
   }
 
   /**
@@ -29,12 +34,12 @@ export class FileSources {
    * For example, a spreadsheet may have turned the id `10` into `10.0`, and the two ids give different digests.
    * Returns `undefined` if no platform exported the file, or if the item is identified only by its sku or name.
    */
-  identify(item: ShopItem, cells: ColumnCells): SourcesOfItem | undefined {
+  identify(item: ShopItem, cells: FieldTexts): ShopKeys | undefined {
     if (this.#platform.system === genericTableSystem) return undefined;
-    return findSourcesOfItem(this.#platform, item, cells);
+    return findShopKeys(this.#platform, item, cells);
   }
 
-  add(item: ShopItem, cells: ColumnCells): void {
+  add(item: ShopItem, cells: FieldTexts): void {
     const sources = this.identify(item, cells);
     if (sources === undefined) return;
     const key = sourceKey(sources.source);

@@ -8,7 +8,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
 import { optionsLabel } from "./columns/item-row.ts";
 import { readRowOptions } from "./shops/row-layout.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -49,7 +49,7 @@ export class GenericTablePrescan {
    * `record` is the list of a row's texts. The second parameter has the same texts by item field. A field is "" if its
    * cell is empty, and `undefined` if the table has no such column.
    */
-  prescan(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
+  prescan(record: readonly string[], { name, sku = "", price }: FieldTexts): void {
     // Only Bazaar's own export has the field `exported`.
     const isOwnExport = this.#columns.has("exported");
     // The limit bounds the memory. No market has room for more names.

@@ -7,7 +7,7 @@
  * clues, besides its name and sku, by which the stage `match` finds the row's item in the market.
  *
  * `header` says which column has which item field, and `layout` says which columns describe variants. `prescan` is the
- * result of a first pass over all rows. The item field `title` is the item's description.
+ * result of a first pass over all rows.
  */
 
 import {
@@ -25,7 +25,7 @@ import { shortenWithWarning, textCharactersMax } from "./columns/row-texts.ts";
 import type { GenericTablePrescan } from "./generic-prescan.ts";
 import { appendCodeToName, scannedCharactersMax } from "./item-names.ts";
 import { readRowOptions } from "./shops/row-layout.ts";
-import type { TableHeader } from "./table-header.ts";
+import { isOwnExport, type TableHeader } from "./table-header.ts";
 import { createCellLookup, type TableLayout } from "./table-layout.ts";
 import { buildOptionColumnsIdentity } from "./table-variant.ts";
 
@@ -62,10 +62,9 @@ export class GenericRowConverter {
   read(record: readonly string[], original: RowCells, warn: AddRowWarning): RowCells {
     // A column that restricts selling overrides the row's cells. For example, the `Status` `draft` retires the item.
     const cells = { ...original.cells, ...applyRestrictions(record, this.#header.restrictions, warn) };
-    // Only Bazaar's own export has the field `exported`. Its texts came from a market, so they need no adjustment.
-    const isOwnExport = this.#header.columns.has("exported");
-    if (isOwnExport) return { ...original, cells };
-    const { name, sku, title: description = "" } = cells;
+    // The texts in Bazaar's own export came from a market, so they need no adjustment.
+    if (isOwnExport(this.#header)) return { ...original, cells };
+    const { name, sku, description = "" } = cells;
     let identity: RowCells["identity"] = {};
     // A name is adjusted only if it is within this limit. A longer name suggests a missing quotation mark in the file.
     // Such a name stays unchanged, so that the row is refused later.
@@ -85,7 +84,7 @@ export class GenericRowConverter {
       const cellUnder = createCellLookup(this.#layout, record);
       identity = { optionsOfNamelessRow: readRowOptions(cellUnder, this.#layout) };
     }
-    if (htmlTagPattern.test(description)) cells.title = descriptionWithoutHtml(description, warn);
+    if (htmlTagPattern.test(description)) cells.description = descriptionWithoutHtml(description, warn);
     return { ...original, cells, identity };
   }
 

@@ -16,7 +16,7 @@ import {
   isPlainQuantityHeading,
 } from "./columns/delivery-columns.ts";
 import { headingRemarks } from "./columns/heading-meaning.ts";
-import { itemColumns, numberColumns } from "./columns/item-columns.ts";
+import { canonicalHeading, numberFields } from "./columns/item-fields.ts";
 import { columnRemedy, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { isExport, type TableHeader } from "./table-header.ts";
 
@@ -26,7 +26,7 @@ const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
 /** Returns the heading of the column that supplies a field, or `undefined` if no column does. */
 function headingOfField(
   { columns, headings }: TableHeader,
-  field: (typeof numberColumns)[number],
+  field: (typeof numberFields)[number],
 ): string | undefined {
   const columnIndex = columns.get(field);
   return columnIndex === undefined ? undefined : headings[columnIndex];
@@ -49,8 +49,8 @@ export function headerProblem(
     return finding.unclearHeading`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${jobRemedy("count")}.`;
   if (perLocationColumns.length > requestLimits.locationsMax)
     return finding.tooLarge`The file has columns for ${perLocationColumns.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;
-  // The `numberColumns` are the fields that hold a number: the price, the quantity, and limits such as `maxPerOrder`.
-  for (const column of numberColumns) {
+  // The `numberFields` are the fields that hold a number: the price, the quantity, and limits such as `maxPerOrder`.
+  for (const column of numberFields) {
     const heading = headingOfField(header, column) ?? "";
     const theColumn = phrase`The column ${{ heading }}`;
     const isPrice = column === "price" || column === "priceMinor";
@@ -70,12 +70,11 @@ export function headerProblem(
       (remark) => !isHarmlessRemark(remark, isPrice ? currency : undefined),
     );
     if (unclear === undefined) continue;
-    const [canonicalHeading] = itemColumns[column];
     const centsAdvice =
       column === "price"
         ? phrase` If they are in cents, name it "price cents", or use ${columnRemedy("priceMinor", heading)}.`
         : "";
-    return finding.unclearHeading`${theColumn} says ${{ unclear }}, which may change what its numbers mean. If the numbers are per single unit, name it "${canonicalHeading}", or use ${columnRemedy(column, heading)}.${centsAdvice}`;
+    return finding.unclearHeading`${theColumn} says ${{ unclear }}, which may change what its numbers mean. If the numbers are per single unit, name it "${canonicalHeading(column)}", or use ${columnRemedy(column, heading)}.${centsAdvice}`;
   }
   return undefined;
 }

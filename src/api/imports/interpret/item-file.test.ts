@@ -5,11 +5,11 @@ import { itemId, position } from "../../../lib/units.ts";
 import { neutralizeFormulas, restoreFormulas } from "../cells/formula-text.ts";
 import { readPairs, writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
-import { yieldPoint } from "../read/data-records.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
-import { type ItemFileOptions, openItemFile } from "./item-file.ts";
-import { collectRows, summarizeFile, testJob } from "./read-file.test-support.ts";
+import type { ItemFileOptions } from "./item-file.ts";
+import { openItemFile } from "./open-item-file.ts";
+import { collectRows, countTurns, summarizeFile, testJob } from "./read-file.test-support.ts";
 
 const dollarOptions = { currency: "USD", decimals: 2, job: testJob() } as const;
 
@@ -19,7 +19,7 @@ async function readFileRows(
 ): Promise<readonly FileRow[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { ...dollarOptions, ...options });
-  return opened instanceof Finding ? [opened] : collectRows(opened);
+  return opened instanceof Finding ? [opened] : await collectRows(opened);
 }
 
 async function firstProblem(
@@ -35,8 +35,8 @@ const withoutLines = (rows: readonly FileRow[]): readonly object[] =>
 
 const plainCsv = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expectedRows = [
-  { name: "Käse", sku: "A-1", priceMinor: 1_799, quantity: 120 },
-  { name: "Crème, brûlée", sku: "A-2", priceMinor: 123_450, quantity: 1_500 },
+  { name: "Käse", sku: "A-1", priceMinor: 1_799, quantityAtDefault: 120 },
+  { name: "Crème, brûlée", sku: "A-2", priceMinor: 123_450, quantityAtDefault: 1_500 },
 ];
 const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
 
@@ -240,10 +240,10 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
   const opened = await openItemFile(Buffer.from(file), dollarOptions);
   assert.ok(!(opened instanceof Finding));
-  assert.deepEqual(withoutLines(collectRows(opened)), [
-    { name: "Tea pot", title: `${'a "b" '.repeat(21)}a…` },
-    { name: "Cup", title: "two lines" },
-    { name: "Mug", title: `${"😀".repeat(127)}…` },
+  assert.deepEqual(withoutLines(await collectRows(opened)), [
+    { name: "Tea pot", description: `${'a "b" '.repeat(21)}a…` },
+    { name: "Cup", description: "two lines" },
+    { name: "Mug", description: `${"😀".repeat(127)}…` },
   ]);
   assert.deepEqual(
     opened.rowWarnings
@@ -283,16 +283,20 @@ test("a `product` column is read as the item's name, unless the file also has a 
 test("an import ignores the `location` column unless the market has locations or the file lists one item at several locations", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
   assert.deepEqual(withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
-    ...{ name: "A", priceMinor: 100, quantity: 4, isDefaultLocationNamed: true },
-    stocks: [
+    ...{ name: "A", priceMinor: 100, quantityAtDefault: 4, isDefaultLocationNamed: true },
+    stocksElsewhere: [
       { location: "north", quantity: 2 },
       { location: "south", quantity: 0 },
     ],
   });
-  assert.deepEqual(withoutLines(await readFileRows(file))[0], { name: "A", priceMinor: 100, quantity: 2 });
+  assert.deepEqual(withoutLines(await readFileRows(file))[0], {
+    name: "A",
+    priceMinor: 100,
+    quantityAtDefault: 2,
+  });
   const located = await readFileRows(file, { hasLocations: true, location: "east" });
   assert.deepEqual(
-    located.map((row) => "stocks" in row && row.stocks),
+    located.map((row) => "stocksElsewhere" in row && row.stocksElsewhere),
     [[{ location: "north", quantity: 2 }], [{ location: "east", quantity: 3 }]],
   );
 });
@@ -313,6 +317,6 @@ test("the reader yields to the event loop between long rows, and within long run
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollarOptions);
     assert.ok(!(opened instanceof Finding));
-    assert.equal([...opened.rows()].filter((row) => row === yieldPoint).length, 4);
+    assert.equal(await countTurns(() => collectRows(opened)), 4);
   }
 });

@@ -10,8 +10,9 @@ import { restoreFormulas } from "../cells/formula-text.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import { optionsLabel, type ShopExportIdentity, variantName } from "./columns/item-row.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import { optionsLabel, variantName } from "./columns/item-row.ts";
+import type { PossibleNames } from "./columns/row-identity.ts";
 import { shortenWithWarning } from "./columns/row-texts.ts";
 import type { ShopItem } from "./shops/shop-format.ts";
 
@@ -69,10 +70,7 @@ export const toStoredName = (text: string): string =>
  * the file. A variant whose row has no name is named after its product and options. Its code is then the product's id,
  * as in `Mug (mug-2) - Large`.
  */
-export function possibleNames(
-  { id, codeIfNameTaken, variant }: ShopItem,
-  cells: ColumnCells,
-): Pick<ShopExportIdentity, "plainNames" | "namesWithId"> {
+export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells: FieldTexts): PossibleNames {
   const code = codeIfNameTaken ?? id;
   const rowName = toStoredName(cells.name ?? "");
   if (variant === undefined)

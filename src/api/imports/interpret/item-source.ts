@@ -1,14 +1,15 @@
 /**
  * Computes the *source* of an item in a shop platform's export. The market stores it with the item, so that a later
- * import finds the item again. A source has the platform's name (`system`), a digest for the product (`handle`), and a
- * digest for the item within that product (`variant`). The *product key* is the text by which a shop knows a product.
+ * import finds the item again. A source has the platform's name (`system`) and two digests: `handle` stands for the
+ * product, and `variant` for the item within that product.
  *
- *     the item                      product key   `handle` hashes      `variant` hashes
- *     size L, without an own id     blue-mug      system, blue-mug     L
- *     a variant with the id V7      P3            system, P3           V7
- *     `Mug`, with the id 17         17            system, 17, Mug      17
+ *     the shop knows the item as            `handle` hashes      `variant` hashes
+ *     size L of the product `blue-mug`      system, blue-mug     L
+ *     the variant V7 of the product P3      system, P3           V7
+ *     the product 17, which is named `Mug`  system, 17, Mug      17
  *
- * The last `handle` includes the name, because two merchants can both have a product 17.
+ * `blue-mug`, `P3` and `17` are *product keys*. A key that is a number is hashed with the name, because two merchants
+ * can both have a product 17.
  *
  * *Alternative sources* are the sources that an earlier import may have stored for the same item. The import searches
  * for them too, but does not store them.
@@ -17,103 +18,79 @@
 import { formatHash, hash128 } from "../../../lib/hash128.ts";
 import { stripIdDecimals } from "../cells/spoiled-codes.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import type { ShopExportIdentity } from "./columns/item-row.ts";
-import type { ShopItem } from "./shops/shop-format.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import type { ShopKeys } from "./columns/row-identity.ts";
+import { type ShopItem, splitIdentity } from "./shops/shop-format.ts";
 
 export interface Platform {
   readonly system: string;
   /** Whether the platform generates item ids that are unique across all its shops, as Square does. */
   readonly hasGloballyUniqueIds: boolean;
+  /** Whether the platform exports neither ids nor product keys, as Etsy does. */
+  readonly hasNoIds: boolean;
 }
-
-/**
- * The `source` to store, and the `alternativeSources`. Two further fields help to find some items:
- * - `platformItemId` has the digest of an id that stays the same when the item is renamed.
- * - `productKeyIfOptionsIdentify` is the product key as text, for an item that is not identified by an id of its own.
- */
-export type SourcesOfItem = Omit<ShopExportIdentity, "plainNames" | "namesWithId">;
 
 /** Markets store these digests, so the algorithm must never change. */
 export const sourceDigest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
 
 /**
- * Returns the sources of the `item` that was read from one row. `cells` are the row's cells by item field. Returns
- * `undefined` if the file identifies the item only by its sku or name.
- *
- * `item.variant` is not a digest. It is set if the item is a variant, and has the product's key (`productId`), the
- * product's name (`product`), and the variant's `options`.
+ * Returns how the shop knows the `item` of one row, or `undefined` if the file identifies the item only by its sku or
+ * name. `cells` are the row's cells by item field.
  */
-export function findSourcesOfItem(
-  platform: Platform,
-  item: ShopItem,
-  cells: ColumnCells,
-): SourcesOfItem | undefined {
-  const asWritten = sourcesFromIds(platform, item, cells);
+export function findShopKeys(platform: Platform, item: ShopItem, cells: FieldTexts): ShopKeys | undefined {
+  const asWritten = keysFromIds(platform, item, cells);
   // A spreadsheet may have turned the id `10` into `10.0`. Stripping the decimals repairs such an id.
-  const { variant: productAndOptions } = item;
-  const productIdAsWritten = productAndOptions?.productId ?? "";
   const id = stripIdDecimals(item.id);
-  const productId = stripIdDecimals(productIdAsWritten);
-  const areIdsIntact = id === item.id && productId === productIdAsWritten;
+  const variant = item.variant && { ...item.variant, productId: stripIdDecimals(item.variant.productId) };
+  const areIdsIntact = id === item.id && variant?.productId === item.variant?.productId;
   if (asWritten === undefined || areIdsIntact) return asWritten;
-  const repairedItem = productAndOptions ? { id, variant: { ...productAndOptions, productId } } : { id };
-  const repaired = sourcesFromIds(platform, repairedItem, cells) ?? asWritten;
+  const repaired = keysFromIds(platform, { id, ...(variant && { variant }) }, cells) ?? asWritten;
   // Bazaar 0.4 did not repair ids, and so imported the variants of the product `10.0` as independent items.
-  const asIndependentItem = sourcesFromIds(platform, { id: item.id }, cells) ?? asWritten;
+  const asIndependentItem = keysFromIds(platform, { id: item.id }, cells) ?? asWritten;
   const alternativeSources = [...repaired.alternativeSources, asWritten.source, asIndependentItem.source];
   return { ...repaired, alternativeSources };
 }
 
-/** Like `findSourcesOfItem`, but takes the item's ids as they are, without repairing them. */
-function sourcesFromIds(platform: Platform, item: ShopItem, cells: ColumnCells): SourcesOfItem | undefined {
+function keysFromIds(platform: Platform, item: ShopItem, cells: FieldTexts): ShopKeys | undefined {
   const { system } = platform;
-  const { id, variant: productAndOptions } = item;
-  const isVariant = productAndOptions !== undefined;
-  // If an item has no id of its own, `id` is either empty or composed of lines. The first line is then the product key,
-  // and any further lines are the option values or the sku.
-  const [firstLineOfId = "", ...furtherLinesOfId] = id.split("\n");
-  const productKey = productAndOptions?.productId ?? firstLineOfId;
-  const productName = productAndOptions?.product ?? cells.name ?? "";
-  const hasGlobalId = platform.hasGloballyUniqueIds && id !== "";
-
-  // There is no source if the key is missing, or if it only repeats the sku or the name.
+  const { productKey, ownId, optionValues } = splitIdentity(item);
+  const productName = item.variant?.product ?? cells.name ?? "";
+  const hasGlobalId = platform.hasGloballyUniqueIds && item.id !== "";
+  // A key says nothing new if it is missing, or only repeats the sku or the name.
   if (productKey === "") return undefined;
-  if (!isVariant && id === cells.sku) return undefined;
+  if (!item.variant && item.id === cells.sku) return undefined;
   if (!hasGlobalId && isCopyOfName(productKey, productName)) return undefined;
 
-  const keyIsNumber = isNumericKey(system, productKey);
-  const handle = sourceDigest(keyIsNumber ? [system, productKey, productName] : [system, productKey]);
-  // `variant` hashes a one-line id if the id tells a variant from its siblings, or if the key is a number. Any other
-  // one-line id is the product key itself, which `handle` already covers.
-  const isIdentifiedById = /^.+$/.test(id) && (isVariant || keyIsNumber);
-  const optionValues = productAndOptions?.options.map(({ value }) => value) ?? furtherLinesOfId;
-  const variant = sourceDigest(isIdentifiedById ? [id] : optionValues.filter(isRealOptionValue));
-  const sources: SourcesOfItem = {
+  const isKeyNumber = isNumericKey(system, productKey);
+  const handle = sourceDigest(isKeyNumber ? [system, productKey, productName] : [system, productKey]);
+  // The id of an item without variants is its product key. It is hashed again only in the last case of the table above.
+  const idToHash = item.variant || isKeyNumber ? ownId : undefined;
+  const variant = sourceDigest(idToHash === undefined ? optionValues.filter(isRealOptionValue) : [idToHash]);
+  const keys: ShopKeys = {
+    knownBy: idToHash !== undefined ? "id" : platform.hasNoIds ? "name" : "options",
+    productKey,
     source: { system, handle, variant },
     alternativeSources: [],
-    ...(!isIdentifiedById && { productKeyIfOptionsIdentify: productKey }),
   };
-  const idSurvivesRenaming = hasGlobalId || (keyIsNumber && id !== "");
-  return idSurvivesRenaming ? withPlatformItemId(sources, id, platform) : sources;
+  // A platform's generated ids and its numbers stay the same when a product is renamed. A key like `blue-mug` may not.
+  const isIdPermanent = hasGlobalId || (isKeyNumber && item.id !== "");
+  return isIdPermanent ? withPermanentId(keys, item.id, platform) : keys;
 }
 
 /** Adds the digest of the item's id, by which a later import finds the item even if renaming has changed `handle`. */
-function withPlatformItemId(sources: SourcesOfItem, id: string, platform: Platform): SourcesOfItem {
-  const { system } = platform;
-  const digest = sourceDigest([id]);
-  // An id that has only digits never counts as unique, because another shop may use the same number.
-  const isUnique = platform.hasGloballyUniqueIds && /\D/.test(id);
-  const platformItemId = { digest, isUnique };
-  if (isUnique) {
+function withPermanentId(keys: ShopKeys, id: string, { system, hasGloballyUniqueIds }: Platform): ShopKeys {
+  // An id that has only digits never counts as unique, because another merchant may use the same number.
+  const permanentId = { digest: sourceDigest([id]), isGloballyUnique: hasGloballyUniqueIds && /\D/.test(id) };
+  if (permanentId.isGloballyUnique) {
     // An earlier file may have listed the item without a product. The id then served as the product key.
     const sourceWithoutProduct = { system, handle: sourceDigest([system, id]), variant: "" };
-    return { ...sources, alternativeSources: [sourceWithoutProduct], platformItemId };
+    return { ...keys, permanentId, alternativeSources: [sourceWithoutProduct] };
   }
-  // A later import searches for the id's digest in the stored `variant`, so the digest must be stored there.
-  const sourceWithId = { ...sources.source, variant: digest };
-  return { ...sources, source: sourceWithId, alternativeSources: [sources.source], platformItemId };
+  // That later import searches the stored `variant` digests for the id's. For "size L of the product 17", `variant`
+  // must therefore hash both 17 and L. The source that hashes only L becomes an alternative.
+  const source = { ...keys.source, variant: permanentId.digest };
+  return { ...keys, permanentId, source, alternativeSources: [keys.source] };
 }
 
 /** `Blue Mug` is a copy of the name. Without a space or a capital, as in `mug`, it may be a real key. */

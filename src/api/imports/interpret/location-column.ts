@@ -12,14 +12,12 @@
  * A separate check, `redundantLocationProblem`, refuses an import that gives its locations in two ways.
  */
 
-import { setImmediate } from "node:timers/promises";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { isStockJob, type Job } from "../findings/job.ts";
+import { isReceiveOrCount, type Job } from "../findings/job.ts";
 import { without } from "../findings/remedies.ts";
-import { type PausableIterable, visitRecords, yieldPoint } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { columnRemedy } from "./columns/user-column-mapping.ts";
 import type { ConversionOptions } from "./row-conversion.ts";
@@ -30,19 +28,20 @@ import type { TableHeader } from "./table-header.ts";
  * says whether the import may create the locations in a column that is kept, without the user's confirmation.
  */
 export async function dropLocationColumnIfShelves(
-  records: PausableIterable<TableRecord>,
+  records: AsyncIterable<TableRecord>,
   header: TableHeader,
   options: ConversionOptions & { readonly hasLocations?: boolean },
 ): Promise<{ readonly header: TableHeader; readonly addsLocationsWithoutAsking: boolean }> {
   const { job, userColumnMapping, hasLocations: marketHasOtherLocations, addsUpRows } = options;
   // A delivery (`job=receive`) or a count (`job=count`) never creates a location without asking.
-  const addsLocationsWithoutAsking = !isStockJob(job);
+  const addsLocationsWithoutAsking = !isReceiveOrCount(job);
 
   // Case 1: the user, or the known format of a shop platform's export, says which column has the locations.
   const isDeclared = header.shop?.format.columns.location !== undefined || userColumnMapping.has("location");
   if (isDeclared) return { header, addsLocationsWithoutAsking };
 
   // Case 2: there is no such column, or the market already has locations with which its cells can be matched.
+  // A name that matches none of them may be a typo or a shelf, so it is not added without asking.
   if (!header.columns.has("location") || marketHasOtherLocations)
     return { header, addsLocationsWithoutAsking: false };
 
@@ -56,36 +55,32 @@ export async function dropLocationColumnIfShelves(
 }
 
 async function namesOnlyDefaultLocation(
-  records: PausableIterable<TableRecord>,
+  records: AsyncIterable<TableRecord>,
   { columns }: TableHeader,
 ): Promise<boolean> {
   const locationIndex = columns.get("location");
-  for (const record of records) {
-    // A `yieldPoint` is not a row. It marks where to let the event loop run.
-    if (record === yieldPoint) await setImmediate();
-    else if (locationIndex === undefined || record.cells[locationIndex] !== defaultLocation) return false;
-  }
+  for await (const { cells } of records)
+    if (locationIndex === undefined || cells[locationIndex] !== defaultLocation) return false;
   return true;
 }
 
 /** Whether two rows have the same sku, name, product and options, and so describe the same item. */
 async function hasRepeatedItems(
-  records: PausableIterable<TableRecord>,
+  records: AsyncIterable<TableRecord>,
   { columns }: TableHeader,
 ): Promise<boolean> {
   const columnIndexes = (["sku", "name", "product", "options"] as const).flatMap(
     (column) => columns.get(column) ?? [],
   );
   const items = new Set<string>();
-  let repeats = false;
-  await visitRecords(records, ({ cells }) => {
+  for await (const { cells } of records) {
     // The limit bounds the memory. No market has room for more items.
-    if (repeats || items.size > requestLimits.itemsMax) return;
+    if (items.size > requestLimits.itemsMax) break;
     const item = foldName(columnIndexes.map((i) => cells[i] ?? "").join("\n")).trim();
-    repeats = items.has(item);
+    if (items.has(item)) return true;
     if (item !== "") items.add(item);
-  });
-  return repeats;
+  }
+  return false;
 }
 
 /** Returns the header without its location column, and with a warning that the column was not read. */

@@ -5,27 +5,36 @@
 
 import { foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
-import type { ItemFileRow } from "./columns/item-row.ts";
+import { type ItemFileRow, rowQuantities } from "./columns/item-row.ts";
+import type { FileRow } from "./file-rows.ts";
 
 /** The maximum number of locations at which a file may mark one item as not stocked. It bounds the cost of merging. */
 const locationsNotCarryingMax = 2_000;
 
 /** The fields in which two rows of one item may differ. Any other field must be equal if both rows have it. */
 const fieldsThatMayDiffer: ReadonlySet<string> = new Set<keyof ItemFileRow>([
-  // `mergeRows` compares or combines these. `quantity` is the stock at `default`, and `stocks` are those elsewhere.
-  ...(["name", "quantity", "stocks", "unitsDeductedByShop", "locationsNotCarryingItem"] as const),
+  // `mergeRows` compares or combines these.
+  ...([
+    "name",
+    "quantityAtDefault",
+    "stocksElsewhere",
+    "unitsDeductedByShop",
+    "locationsNotCarryingItem",
+  ] as const),
   // These describe the row, or help to find its item. The first row that has one supplies it.
-  ...(["line", "invalid", "bin", "binLocation", "labels", "unitOfMeasure"] as const),
-  ...(["optionColumnsIdentity", "optionsOfNamelessRow", "nameBeforeVariantsChanged"] as const),
+  ...(["line", "unreadableCell", "bin", "binLocation", "labels", "unitOfMeasure"] as const),
+  ...(["optionColumnsIdentity", "optionsOfNamelessRow", "possibleFormerName"] as const),
 ]);
 
 /** What a finding calls a field, if not by its name. */
 const fieldWords: Readonly<Record<string, string>> = {
   priceMinor: "price",
+  description: "title",
+  category: "topic",
   shopExportIdentity: "product or variant",
-  namesWithSkuOrId: "sku or id",
+  fallbackNames: "sku or id",
   nameWithoutSku: "name",
   productIdCell: "sku",
   productTerms: "product's terms of sale",
@@ -41,7 +50,23 @@ function conflictAdvice(conflict: string, { shopExportIdentity }: ItemFileRow): 
   return phrase`To add up the bins of existing items, use ${jobRemedy("count")}. Otherwise write all of its units at that location in one row.`;
 }
 
-export class LocationRowMerger {
+/** Merges each item's rows. This keeps all rows in memory. Errors and skipped rows come first in the result. */
+export async function mergeLocationRows(rows: AsyncIterable<FileRow>): Promise<readonly FileRow[]> {
+  const items = new LocationRowMerger();
+  const skippedOrFindings: FileRow[] = [];
+  const { itemsMax } = requestLimits;
+  for await (const row of rows) {
+    const unmerged = row instanceof Finding || "isSkipped" in row ? row : items.add(row);
+    if (unmerged !== undefined) skippedOrFindings.push(unmerged);
+    if (items.rows.length + skippedOrFindings.length > itemsMax)
+      return [
+        finding.tooLarge`The file has more than ${itemsMax} rows with items or errors, which is the limit for one import. Split it.`,
+      ];
+  }
+  return [...skippedOrFindings, ...items.rows];
+}
+
+class LocationRowMerger {
   /** One merged row per item, with the line number of the item's first row. */
   readonly rows: ItemFileRow[] = [];
   readonly #rowIndexBySku = new Map<string, number>();
@@ -72,27 +97,28 @@ export class LocationRowMerger {
  * the name".
  */
 function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
-  const { name, quantity, stocks = [], unitsDeductedByShop, locationsNotCarryingItem } = row;
+  const { name, unitsDeductedByShop, locationsNotCarryingItem } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
   for (const [field, value] of Object.entries(row)) {
     const existing = fieldsThatMayDiffer.has(field) ? undefined : first[field as keyof ItemFileRow];
     if (existing !== undefined && JSON.stringify(existing) !== JSON.stringify(value))
       return `differs in the ${fieldWords[field] ?? field}`;
   }
-  const allStocks = [...(first.stocks ?? []), ...stocks];
-  const isRepeated = stocks.some(({ location }) =>
-    first.stocks?.some((existing) => foldName(existing.location) === foldName(location)),
+  const isRepeated = rowQuantities(row).some(({ location }) =>
+    rowQuantities(first).some((existing) => foldName(existing.location) === foldName(location)),
   );
-  if (isRepeated || (quantity !== undefined && first.quantity !== undefined)) return repeatedQuantity;
-  // `allStocks` does not include the location `default`, which every market has.
-  if (allStocks.length >= requestLimits.locationsMax) return "has as many locations as a market can have";
+  if (isRepeated) return repeatedQuantity;
+  const stocksElsewhere = [...(first.stocksElsewhere ?? []), ...(row.stocksElsewhere ?? [])];
+  // The limit includes the location `default`, which every market has.
+  if (stocksElsewhere.length >= requestLimits.locationsMax)
+    return "has as many locations as a market can have";
   if ((first.locationsNotCarryingItem?.length ?? 0) >= locationsNotCarryingMax)
     return `is not stocked at ${locationsNotCarryingMax} locations`;
   // If both rows have a field, the first row's value is kept. Only the three lists are concatenated.
   return {
     ...row,
     ...first,
-    ...(allStocks.length > 0 && { stocks: allStocks }),
+    ...(stocksElsewhere.length > 0 && { stocksElsewhere }),
     ...(locationsNotCarryingItem && {
       locationsNotCarryingItem: [...(first.locationsNotCarryingItem ?? []), ...locationsNotCarryingItem],
     }),

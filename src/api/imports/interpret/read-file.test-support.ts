@@ -4,9 +4,9 @@ import { writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
 import type { JobKind } from "../findings/finding-codes.ts";
 import type { Job } from "../findings/job.ts";
-import { yieldPoint } from "../read/data-records.ts";
 import type { FileRow } from "./file-rows.ts";
-import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import type { ItemFile, ItemFileOptions } from "./item-file.ts";
+import { openItemFile } from "./open-item-file.ts";
 
 export interface FileSummary {
   readonly format?: string | undefined;
@@ -16,38 +16,46 @@ export interface FileSummary {
   readonly warnings: readonly string[];
 }
 
+const kindsWithoutJob: Partial<Record<JobKind, Job["kind"]>> = {
+  receive: "receive-without-questions",
+  count: "edit-and-set-stock",
+};
+
 /** A job that the request only implies, or one that it names if there are `answers`. */
 export const testJob = (kind: JobKind = "edit", answers?: Record<string, string>): Job => ({
-  kind,
-  isKindExplicit: answers !== undefined,
+  kind: answers === undefined ? (kindsWithoutJob[kind] ?? kind) : kind,
+  canAnswer: answers !== undefined,
   answers: new Map(Object.entries(answers ?? {})),
 });
 
-export const collectRows = (file: ItemFile): FileRow[] =>
-  [...file.rows()].filter((row) => row !== yieldPoint);
+export async function collectRows(file: ItemFile): Promise<FileRow[]> {
+  const rows: FileRow[] = [];
+  for await (const row of file.rows) rows.push(row);
+  return rows;
+}
+
+/** Runs `work`, and counts how often it lets the event loop run meanwhile. */
+export async function countTurns(work: () => Promise<unknown>): Promise<number> {
+  let turns = 0;
+  const countTurn = (): void => {
+    turns++;
+    timer = setImmediate(countTurn);
+  };
+  let timer = setImmediate(countTurn);
+  await work().finally(() => clearImmediate(timer));
+  return turns;
+}
 
 function formatRow(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];
   if (row instanceof Finding) return [`${row.details.line ?? "file"}: ${row.words.message}`];
-  const {
-    name,
-    sku,
-    title,
-    topic,
-    priceMinor,
-    quantity,
-    stocks = [],
-    product,
-    options = [],
-    uses,
-    terms,
-  } = row;
+  const { name, sku, description, category, priceMinor, product, options = [], uses, terms } = row;
   const parts = [
-    ...[name, sku && `[${sku}]`, priceMinor, quantity],
-    ...stocks.map(({ location, quantity }) => `${location}:${quantity}`),
+    ...[name, sku && `[${sku}]`, priceMinor, row.quantityAtDefault],
+    ...(row.stocksElsewhere ?? []).map(({ location, quantity }) => `${location}:${quantity}`),
     product && `of ${product} (${writePairs(options)})`,
     uses && `uses ${writePairs(uses)}`,
-    ...[title && `"${title}"`, topic && `in ${topic}`],
+    ...[description && `"${description}"`, category && `in ${category}`],
     /^y/i.test(terms?.retired ?? "") ? "retired" : undefined,
   ];
   return [parts.filter((part) => part !== undefined).join(" ")];
@@ -60,7 +68,7 @@ export async function summarizeFile(
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, job: testJob(), ...options });
   if (opened instanceof Finding) return { rows: formatRow(opened), warnings: [] };
-  const rows = collectRows(opened).flatMap(formatRow);
+  const rows = (await collectRows(opened)).flatMap(formatRow);
   const notes = opened.rowWarnings
     .warnings()
     .map(({ details, words }) => `${details.line}: ${words.message}`);
@@ -68,6 +76,6 @@ export async function summarizeFile(
     format: opened.shop?.name,
     sheet: opened.table.sheet?.name,
     rows,
-    warnings: [...opened.warnings.map(({ words }) => words.message), ...notes],
+    warnings: [...opened.warnings().map(({ words }) => words.message), ...notes],
   };
 }

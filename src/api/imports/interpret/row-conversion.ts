@@ -8,8 +8,7 @@
  * - Any other table is converted row by row, by `GenericRowConverter`.
  */
 
-import { isStockJob, type Job } from "../findings/job.ts";
-import { type PausableIterable, visitRecords } from "../read/data-records.ts";
+import { isReceiveOrCount, type Job } from "../findings/job.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
@@ -18,14 +17,13 @@ import type { FileSources } from "./file-sources.ts";
 import { GenericTablePrescan } from "./generic-prescan.ts";
 import { GenericRowConverter } from "./generic-rows.ts";
 import { ShopRowConverter } from "./shop-rows.ts";
-import type { ShopFormat } from "./shops/shop-format.ts";
-import type { TableHeader } from "./table-header.ts";
+import { isOwnExport, type TableHeader } from "./table-header.ts";
 import { detectTableLayout } from "./table-layout.ts";
 
 export interface RowConversion {
   readonly converter: ShopRowConverter | GenericRowConverter;
-  /** The shop's format, or the made-up format. Undefined if the table is converted row by row. */
-  readonly format: ShopFormat | undefined;
+  /** False if the table is converted row by row. */
+  readonly groupsRowsIntoProducts: boolean;
   /** Tells which of the shop's items the file lists. Undefined if the table is converted row by row. */
   readonly sources: FileSources | undefined;
   /** The detector of columns with yes and no. It has already seen all rows. */
@@ -43,22 +41,23 @@ export interface ConversionOptions {
 
 /** Each call of `records` must start a new pass over the table. */
 export async function prepareRowConversion(
-  records: () => PausableIterable<TableRecord>,
+  records: () => AsyncIterable<TableRecord>,
   header: TableHeader,
   { job, userColumnMapping, addsUpRows }: ConversionOptions,
 ): Promise<RowConversion> {
   // A *prescan* is one pass over the table, which shows every row to each of the `scanners`.
-  const prescan = (...scanners: readonly Pick<ShopRowConverter, "prescan">[]): Promise<number> =>
-    visitRecords(records(), ({ cells }) => {
+  const prescan = async (...scanners: readonly Pick<ShopRowConverter, "prescan">[]): Promise<void> => {
+    for await (const { cells } of records()) {
       const cellsByField = pickCells(cells, header).cells;
       for (const scanner of scanners) scanner.prescan(cells, cellsByField);
-    });
+    }
+  };
   const isShopExport = header.shop !== undefined;
-  const yesNoColumns = new YesNoColumnDetector(header.headings, header.restrictions, isShopExport);
+  const yesNoColumns = new YesNoColumnDetector(header.headings, header.restrictions, {
+    isWrittenByProgram: isShopExport,
+  });
   const layout = detectTableLayout(header);
-  // Only Bazaar's own export has the column `as exported`.
-  const isOwnExport = header.columns.has("exported");
-  const isGenericTable = !isShopExport && !isOwnExport;
+  const isGenericTable = !isShopExport && !isOwnExport(header);
   // The indexes of the columns that count as read, whichever converter is chosen.
   const alwaysRead = [
     ...header.columns.values(),
@@ -74,9 +73,15 @@ export async function prepareRowConversion(
     const firstPass = new GenericTablePrescan(header, layout);
     await prescan(firstPass, yesNoColumns);
     if (addsUpRows || !firstPass.impliesVariants()) {
-      const generic = new GenericRowConverter(header, layout, firstPass, isStockJob(job));
+      const generic = new GenericRowConverter(header, layout, firstPass, isReceiveOrCount(job));
       const columnIndexesRead = () => new Set(alwaysRead);
-      return { converter: generic, format: undefined, sources: undefined, yesNoColumns, columnIndexesRead };
+      return {
+        converter: generic,
+        groupsRowsIntoProducts: false,
+        sources: undefined,
+        yesNoColumns,
+        columnIndexesRead,
+      };
     }
     // The table has variants, so it is converted like a shop's export.
     shop = layout.madeUpShop;
@@ -86,9 +91,13 @@ export async function prepareRowConversion(
   if (isShopExport) await prescan(converter, yesNoColumns);
   else await prescan(converter);
   // A further pass fills `converter.sources`. It can identify each row's item only after the prescan has ended.
-  await visitRecords(records(), ({ cells }) => {
-    converter.addSource(cells, pickCells(cells, header).cells);
-  });
+  for await (const { cells } of records()) converter.addSource(cells, pickCells(cells, header).cells);
   const columnIndexesRead = () => new Set([...alwaysRead, ...converter.columnIndexesRead]);
-  return { converter, format: shop.format, sources: converter.sources, yesNoColumns, columnIndexesRead };
+  return {
+    converter,
+    groupsRowsIntoProducts: true,
+    sources: converter.sources,
+    yesNoColumns,
+    columnIndexesRead,
+  };
 }

@@ -1,9 +1,8 @@
 /** Refuses an imported file with more items than a market can have, before any of its rows is kept in memory. */
-import { setImmediate } from "node:timers/promises";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import { type PausableIterable, yieldPoint } from "../read/data-records.ts";
-import type { TableRecord } from "../read/table-records.ts";
+import { dataRecords } from "../read/data-records.ts";
+import type { FoundTable } from "../read/found-table.ts";
 import type { TableHeader } from "./table-header.ts";
 
 const { itemsMax } = requestLimits;
@@ -22,18 +21,14 @@ function hasTooManyLines(lineEnd: number, bytes: Uint8Array): boolean {
  * Returns an error if the file has too many items. Each row counts as an item, unless the file has a location column.
  * An item may then have a row for each location, so rows with the same sku, name and product count as one item.
  */
-export async function rowLimitProblem(
-  bytes: Uint8Array,
-  records: PausableIterable<TableRecord>,
-  { columns }: TableHeader,
-): Promise<Finding | undefined> {
-  if (!lineEndBytes.some((byte) => hasTooManyLines(byte, bytes))) return undefined;
+export async function rowLimitProblem(table: FoundTable<TableHeader>): Promise<Finding | undefined> {
+  const { columns } = table.header;
+  if (!lineEndBytes.some((byte) => hasTooManyLines(byte, table.bytes))) return undefined;
   const keyIndexes = (["sku", "name", "product"] as const).flatMap((column) => columns.get(column) ?? []);
   const itemKeys = new Set<string>();
   let count = 0;
-  for (const record of records) {
-    if (record === yieldPoint) await setImmediate();
-    else if (columns.has("location")) {
+  for await (const record of dataRecords(table)) {
+    if (columns.has("location")) {
       itemKeys.add(keyIndexes.map((i) => record.cells[i]).join("\n"));
       count = itemKeys.size;
     } else count++;

@@ -11,8 +11,7 @@
  * item in the market. An identity has the names that the item may have there. It may also have *sources*: digests of
  * the file's keys for the item, here `mug` and `L`, which an earlier import may have stored with the item.
  *
- * A *record* is the list of a row's texts, and `cells` are the same texts by item field. The field `title` holds an
- * item's description, and `topic` its category.
+ * A *record* is the list of a row's texts, and `cells` are the same texts by item field.
  */
 
 import { corruptedTextPattern } from "../cells/cell-text.ts";
@@ -20,9 +19,10 @@ import { htmlToPlainText } from "../cells/fitted-text.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import type { OptionColumnsIdentity, RowCells } from "./columns/item-row.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import type { RowCells } from "./columns/item-row.ts";
 import { applyRestrictions } from "./columns/restrictions.ts";
+import type { OptionColumnsIdentity } from "./columns/row-identity.ts";
 import { shortenWithWarning } from "./columns/row-texts.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { FileSources } from "./file-sources.ts";
@@ -52,7 +52,7 @@ export class ShopRowConverter {
   /** The columns that restrict selling, such as `Published`. */
   readonly #restrictions: TableHeader["restrictions"];
   /** The item fields to which the format's `cellConverters` apply: all except those whose column the user chose. */
-  readonly #platformFields: readonly (keyof ColumnCells)[];
+  readonly #platformFields: readonly (keyof FieldTexts)[];
   /**
    * The possible headings of the column with the sold but unshipped units. The shop has already deducted those units
    * from its quantity column. The list is empty if the user has chosen the quantity column.
@@ -77,14 +77,14 @@ export class ShopRowConverter {
   }
 
   /** The first pass shows each record to the readers, because the meaning of a row may depend on later rows. */
-  prescan(record: readonly string[], cells: ColumnCells): void {
+  prescan(record: readonly string[], cells: FieldTexts): void {
     const cellUnder = this.#cellLookup(record);
     const converted = this.#convertCells(record, cells, discardWarning);
     for (const reader of [this.#reader, this.#sourceReader]) reader.prescan?.(cellUnder, converted);
   }
 
   /** The second pass collects the sources of all items. */
-  addSource(record: readonly string[], cells: ColumnCells): void {
+  addSource(record: readonly string[], cells: FieldTexts): void {
     const cellUnder = this.#cellLookup(record);
     const converted = this.#convertCells(record, cells, discardWarning);
     const item = this.#sourceReader.readItem(cellUnder, converted, discardWarning);
@@ -96,17 +96,21 @@ export class ShopRowConverter {
    * The third pass returns the cells of the record's item, or the reason why the record is skipped. `unconverted` has
    * the record's texts by item field, as they stand in the file.
    */
-  read(record: readonly string[], unconverted: RowCells, warn: AddRowWarning): RowCells | string {
+  read(
+    record: readonly string[],
+    unconverted: RowCells,
+    warn: AddRowWarning,
+  ): RowCells | { readonly skipReason: string } {
     const { format } = this.#shop;
     const cellUnder = this.#cellLookup(record);
     const converted = this.#convertCells(record, unconverted.cells, warn);
     const item = this.#reader.readItem(cellUnder, converted, warn);
-    if (typeof item === "string") return item;
+    if (typeof item === "string") return { skipReason: item };
     if (item.problem !== undefined) return { ...unconverted, problem: item.problem };
     const cells = { ...converted, ...item.cells };
     const identity = this.#identifyAndName(item, cells, cellUnder, warn);
-    if (cells.title) cells.title = this.#toPlainDescription(cells.title, warn);
-    if (cells.topic) cells.topic = cleanCellText(cells.topic);
+    if (cells.description) cells.description = this.#toPlainDescription(cells.description, warn);
+    if (cells.category) cells.category = cleanCellText(cells.category);
     // These are the quantities of a file that has one column for each stock location.
     const locationCells = unconverted.locationCells.map(({ location, cell }) => ({
       location,
@@ -124,7 +128,7 @@ export class ShopRowConverter {
   /** Returns the item's identity, and writes the item's final name and sku into `cells`. */
   #identifyAndName(
     item: ShopItem,
-    cells: ColumnCells,
+    cells: FieldTexts,
     cellUnder: CellByHeading,
     warn: AddRowWarning,
   ): NonNullable<RowCells["identity"]> {
@@ -135,14 +139,14 @@ export class ShopRowConverter {
     const optionColumnsIdentity = isGenericTable && identifyByOptionColumns(item, cells, cellUnder("Handle"));
     // Naming comes second, because the final name depends on other rows, and the two identities above must not.
     // The result has fallback names, such as `Mug (M-2)`, in case another item of the market has the final name.
-    const namesWithSkuOrId = this.#nameWriter.writeNames(cells, item, warn);
+    const fallbackNames = this.#nameWriter.writeNames(cells, item, warn);
     return {
-      ...(namesWithSkuOrId && { namesWithSkuOrId }),
+      ...(fallbackNames && { fallbackNames }),
       ...(shopExportIdentity && { shopExportIdentity }),
       ...(optionColumnsIdentity && { optionColumnsIdentity }),
       // An earlier import may have called the item `Mug - Regular`, while `Mug` still had further variants.
-      ...(item.nameBeforeVariantsChanged && {
-        nameBeforeVariantsChanged: toStoredName(item.nameBeforeVariantsChanged),
+      ...(item.possibleFormerName && {
+        possibleFormerName: toStoredName(item.possibleFormerName),
       }),
       // A pool is an item that holds the stock which a product's variants share.
       ...(item.isPool && { isPool: true }),
@@ -172,9 +176,9 @@ export class ShopRowConverter {
    */
   #convertCells(
     record: readonly string[],
-    unconverted: Readonly<ColumnCells>,
+    unconverted: Readonly<FieldTexts>,
     warn: AddRowWarning,
-  ): ColumnCells {
+  ): FieldTexts {
     const cellUnder = this.#cellLookup(record);
     const cells = { ...unconverted };
     for (const field of this.#platformFields) {
@@ -203,10 +207,11 @@ export class ShopRowConverter {
  */
 function identifyByOptionColumns(
   { variant, options = [], possibleProductRow }: ShopItem,
-  { name }: ColumnCells,
+  { name }: FieldTexts,
   handle: string,
 ): OptionColumnsIdentity | undefined {
   if (variant !== undefined) {
+    // A variant that has a name of its own, such as `Tall mug`, is known by that name, and not by its product's.
     if (name) return buildOptionColumnsIdentity(name, variant.options, handle);
     return buildOptionColumnsIdentity(variant.product, variant.options, variant.productId);
   }

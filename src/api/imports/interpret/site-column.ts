@@ -5,7 +5,7 @@
  */
 
 import { type Finding, finding } from "../findings/finding.ts";
-import { dataRecords, visitRecords } from "../read/data-records.ts";
+import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { isSiteHeading } from "./columns/stock-headings.ts";
 import { columnRemedy } from "./columns/user-column-mapping.ts";
@@ -19,10 +19,11 @@ import type { TableHeader } from "./table-header.ts";
  * `default`. `location` is the location that the user has chosen for the whole file.
  */
 export async function unreadSiteColumnProblem(
-  { bytes, encoding, header }: FoundTable<TableHeader>,
+  table: FoundTable<TableHeader>,
   quantityIndexes: readonly number[],
   { userColumnMapping, job, hasLocations, location }: ItemFileOptions,
 ): Promise<Finding | undefined> {
+  const { header } = table;
   const { line, headings, columns } = header;
   const usedIndexes = new Set([...quantityIndexes, ...columns.values()]);
   const columnIndex = headings.findIndex((one, i) => isSiteHeading(one) && !usedIndexes.has(i));
@@ -30,11 +31,11 @@ export async function unreadSiteColumnProblem(
   const isDeliveryToOnlyLocation = job.kind === "receive" && !hasLocations;
   if (columnIndex < 0 || userColumnMapping?.has("location") || isDeliveryToOnlyLocation) return undefined;
   const sites = new Set<string>();
-  await visitRecords(dataRecords(bytes, encoding, header), ({ cells }) => {
+  for await (const { cells } of dataRecords(table)) {
     const site = cells[columnIndex];
     // Two sites suffice to show that there are several.
     if (sites.size < 2 && site && isItemRow(cells, header)) sites.add(site);
-  });
+  }
   const isLocationKnown = !hasLocations || location !== undefined;
   if (sites.size === 0 || (sites.size === 1 && isLocationKnown)) return undefined;
   const heading = headings[columnIndex];

@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { Finding } from "../findings/finding.ts";
 import type { JobKind } from "../findings/finding-codes.ts";
 import { buildWorkbook, sheetXml } from "../read/xlsx/workbook.test-support.ts";
-import { type ItemFileOptions, openItemFile } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file.ts";
+import { openItemFile } from "./open-item-file.ts";
 import { collectRows, testJob } from "./read-file.test-support.ts";
 import { openStockFile } from "./stock-file.ts";
 
@@ -26,7 +27,7 @@ async function open(job: JobKind, file: File, answers: Record<string, string> = 
     readings.push(
       reading instanceof Finding
         ? [reading]
-        : collectRows(reading).flatMap((row) => ("isSkipped" in row ? [] : row)),
+        : (await collectRows(reading)).flatMap((row) => ("isSkipped" in row ? [] : row)),
     );
   }
   return { questions: opened.questions, readings };
@@ -51,10 +52,10 @@ async function outcome(job: JobKind, file: File, answers?: Record<string, string
         : words(
             row.sku ?? row.name,
             row.bin,
-            row.quantity,
+            row.quantityAtDefault,
             row.priceMinor,
-            row.title,
-            ...(row.stocks ?? []).map((at) => `${at.quantity}@${at.location}`),
+            row.description,
+            ...(row.stocksElsewhere ?? []).map((at) => `${at.quantity}@${at.location}`),
           ),
     )
     .join("; ");
@@ -63,7 +64,7 @@ async function outcome(job: JobKind, file: File, answers?: Record<string, string
 async function warnings(file: File, options: Partial<ItemFileOptions>): Promise<string> {
   const opened = await openItemFile(bytesOf(file), { ...market, job: testJob(), ...options });
   assert.ok(!(opened instanceof Finding));
-  return [...opened.questions(), ...opened.warnings]
+  return [...opened.questions(), ...opened.warnings()]
     .map(({ details, words }) => (details.warningIfNotAsked ?? words).message)
     .join("\n");
 }
@@ -174,7 +175,7 @@ test("every reading of an unanswered file is offered, with the cells that may na
   ];
   assert.deepEqual(
     readings,
-    [10, 6].map((quantity) => [{ line: 2, sku: "M", quantity, labels }]),
+    [10, 6].map((quantity) => [{ line: 2, sku: "M", quantityAtDefault: quantity, labels }]),
   );
 });
 

@@ -10,13 +10,17 @@
  * "Which column has the units that arrived?", and two *readings*: one gives 7 mugs, and the other 10. The user repeats
  * the request with the answer `quantity=Shipped`, which leaves no question and one reading.
  *
+ * A candidate is one column, except that all per-location columns, such as `quantity @ north`, form a single candidate.
+ *
  * Hidden rows with quantities work the same way: until the user answers, there are readings with and without them.
  */
 
+import { present } from "../../../lib/assert.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { unanswered } from "../findings/job.ts";
 import { type FoundTable, withoutHiddenRows } from "../read/found-table.ts";
 import { adviceIfImportWasWrong } from "../read/hidden-parts.ts";
+import { findCandidateColumns } from "./candidate-columns.ts";
 import type { readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
 import {
   isBinOrSiteHeading,
@@ -28,15 +32,10 @@ import {
 import { columnRemedy, type UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { editedOnHandQuestion } from "./edited-on-hand-question.ts";
 import { headerProblem } from "./header-problem.ts";
-import {
-  findItemTable,
-  type ItemFile,
-  type ItemFileOptions,
-  openFoundTable,
-  userColumnMappingOf,
-} from "./item-file.ts";
+import type { ItemFile, ItemFileOptions } from "./item-file.ts";
+import { findItemTable, openFoundTable, userColumnMappingOf } from "./open-item-file.ts";
 import { otherJobQuestion } from "./other-job-question.ts";
-import { compareCandidates, findCandidateColumns, type QuantityCandidate } from "./quantity-candidates.ts";
+import { compareCandidates, type QuantityCandidate } from "./quantity-candidates.ts";
 import {
   candidateChoiceMatters,
   candidateName,
@@ -64,12 +63,8 @@ interface QuantityChoice {
   readonly candidates: readonly QuantityCandidate[];
   /** The candidate that the user's answer names, or else the first. */
   readonly chosen: QuantityCandidate;
-  /**
-   * - `obvious`: there is nothing to ask.
-   * - `unanswered`: the user must be asked to pick a candidate.
-   * - `answered`: the user has picked `chosen`.
-   */
-  readonly state: "obvious" | "unanswered" | "answered";
+  /** Whether the user must pick a candidate, or has picked `chosen`. */
+  readonly question: "not needed" | "open" | "answered";
 }
 
 /** Returns the file's open questions and possible readings, or a finding if the file cannot be read at all. */
@@ -89,13 +84,13 @@ export async function openStockFile(bytes: Uint8Array, given: ItemFileOptions): 
     : await findCandidateColumns(table, options);
   const choice = chooseQuantity(header, await compareCandidates(table, candidateColumns, options), options);
   if (choice instanceof Finding) return choice;
-  const candidatesToRead = choice.state === "unanswered" ? choice.candidates : [choice.chosen];
+  const candidatesToRead = choice.question === "open" ? choice.candidates : [choice.chosen];
 
   // 2. Collect the questions. `unanswered` drops those that the user has answered, and any `undefined`.
   const [hiddenRowsQuestion] = unanswered(job, [hiddenQuantityQuestion(job, table, candidatesToRead)]);
   const asksAboutHiddenRows = hiddenRowsQuestion !== undefined;
   const quantityFindings =
-    choice.state === "unanswered"
+    choice.question === "open"
       ? [quantityQuestion(options.kind, header, choice.candidates)]
       : await checkChosenQuantity(table, choice, options, asksAboutHiddenRows);
   const questions = unanswered(job, [hiddenRowsQuestion, ...quantityFindings]);
@@ -132,12 +127,12 @@ function chooseQuantity(
       .at(line)
       .withHeadingsToChoose(headings);
   const answered = candidates.find((one) => candidateName(one, header) === job.answers.get("quantity"));
-  if (answered !== undefined) return { candidates, chosen: answered, state: "answered" };
-  if (userColumnMapping.has("quantity")) return { candidates, chosen: first, state: "obvious" };
+  if (answered !== undefined) return { candidates, chosen: answered, question: "answered" };
+  if (userColumnMapping.has("quantity")) return { candidates, chosen: first, question: "not needed" };
   // An answer that names none of the candidates gets the question again.
-  if (job.answers.has("quantity")) return { candidates, chosen: first, state: "unanswered" };
+  if (job.answers.has("quantity")) return { candidates, chosen: first, question: "open" };
   const isDoubtful = candidateChoiceMatters(kind, header, candidates) || mayAllBeWrong(candidates);
-  return { candidates, chosen: first, state: isDoubtful ? "unanswered" : "obvious" };
+  return { candidates, chosen: first, question: isDoubtful ? "open" : "not needed" };
 }
 
 /**
@@ -152,12 +147,12 @@ const mayAllBeWrong = (candidates: readonly QuantityCandidate[]): boolean =>
 /** The checks that must wait until the quantity's column is settled. Each gives a finding or `undefined`. */
 async function checkChosenQuantity(
   table: FoundTable<TableHeader>,
-  { candidates, chosen, state }: QuantityChoice,
+  { candidates, chosen, question }: QuantityChoice,
   options: StockOptions,
   asksAboutHiddenRows: boolean,
 ): Promise<(Finding | undefined)[]> {
   const { kind, userColumnMapping } = options;
-  const headingsInUse = (state === "answered" ? [chosen] : candidates).map(({ heading }) => heading);
+  const headingsInUse = (question === "answered" ? [chosen] : candidates).map(({ heading }) => heading);
   const readsGuessedColumn = !userColumnMapping.has("quantity") && isHeaderQuantity(table.header, chosen);
   return [
     // Does a heading suggest another job, as `Counted` does in a delivery?
@@ -180,39 +175,41 @@ function undeliveredWarning(read: QuantityCandidate, all: readonly QuantityCandi
   return finding.stockMeaning`The column ${{ heading: other.heading }} has a total of ${{ units: other.units }}, which is not deducted. If ${{ quantity: read.heading }} includes those units, leave only the units that arrived in it. ${adviceIfImportWasWrong.receive}`;
 }
 
-/** Opens the file with `candidate` as its quantity column. */
+/**
+ * Opens the file with `candidate` as its quantity column.
+ *
+ * A column that the user has picked is read as it stands, just as if the user had mapped it. The import then does not
+ * doubt a heading such as `Qty (kg)`, and does not suspect 0 and 1 of meaning no and yes. While the question is open,
+ * each candidate is read as it would be once picked.
+ *
+ * The export of a shop platform has its own rules for its quantity column, such as Shopify's "on hand less committed".
+ * Those rules apply to that column whether or not the user has picked it, and never to another column.
+ */
 function openReading(
   table: FoundTable<TableHeader>,
   candidate: QuantityCandidate,
-  { state }: QuantityChoice,
+  { question }: QuantityChoice,
   options: StockOptions,
 ): Promise<ItemFile | Finding> {
   const isInHeader = isHeaderQuantity(table.header, candidate);
-  const header = isInHeader ? table.header : withQuantityAt(table.header, candidate.columnIndexes[0]);
-
-  const openNormally = () => openFoundTable({ ...table, header }, options);
-  // A mapped column is taken as it stands. The import does not doubt a heading such as `Qty (kg)`, does not suspect 0
-  // and 1 of meaning no and yes, and does not apply a shop platform's conversion to the cells.
-  const openAsMapped = () => {
-    const userColumnMapping = new Map(options.userColumnMapping).set("quantity", candidate.heading);
-    const mappedTable = { ...table, header: { ...header, quantityMayBeYesNo: false } };
-    return openFoundTable(mappedTable, { ...options, userColumnMapping });
-  };
-
-  // In the export of a shop platform, such as Shopify, only the platform's own quantity column may be converted.
-  if (header.shop) return isInHeader ? openNormally() : openAsMapped();
-  // Picking a column counts as mapping it. So does `unanswered`, so that answering does not change a reading's rows.
-  return state === "obvious" ? openNormally() : openAsMapped();
+  const header = isInHeader ? table.header : withQuantityColumn(table.header, candidate);
+  const isReadAsItStands = header.shop ? !isInHeader : question !== "not needed";
+  if (!isReadAsItStands) return openFoundTable({ ...table, header }, options);
+  const userColumnMapping = new Map(options.userColumnMapping).set("quantity", candidate.heading);
+  return openFoundTable(
+    { ...table, header: { ...header, quantityMayBeYesNo: false } },
+    { ...options, userColumnMapping },
+  );
 }
 
 /** Whether the header already has the candidate as its quantity, by the user's mapping or a heading such as `Qty`. */
 const isHeaderQuantity = (header: TableHeader, { columnIndexes }: QuantityCandidate): boolean =>
   columnIndexes[0] === quantityColumnIndexes(header)[0];
 
-/** Returns a copy of the header in which the column at `columnIndex` is the only quantity column. */
-function withQuantityAt(header: TableHeader, columnIndex: number | undefined): TableHeader {
-  if (columnIndex === undefined) return withoutQuantityColumn(header);
-  return { ...header, columns: new Map(header.columns).set("quantity", columnIndex), perLocationColumns: [] };
+/** Returns a copy of the header in which the candidate, a single column, is the only quantity column. */
+function withQuantityColumn(header: TableHeader, { columnIndexes }: QuantityCandidate): TableHeader {
+  const columns = new Map(header.columns).set("quantity", present(columnIndexes[0], "a candidate's column"));
+  return { ...header, columns, perLocationColumns: [] };
 }
 
 /** Returns a copy of the header without the plain quantity column. Columns such as `quantity @ north` stay. */

@@ -69,7 +69,7 @@ export function createStockDetailsReader(
   const unitOfMeasureIndexes = isExport(header) ? [] : findColumns(isUnitHeading);
   const otherLabelIndexes = findColumns(
     (heading) =>
-      ["sku", "name", "title"].includes(meaningOf(heading)?.column ?? "") || isCodeHeading(heading),
+      ["sku", "name", "description"].includes(meaningOf(heading)?.field ?? "") || isCodeHeading(heading),
   );
   const labelIndexes = [
     ...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], otherLabelIndexes].flat()),

@@ -14,22 +14,28 @@
  * which is the field that its words suggest, as `Item` suggests `name`.
  */
 
-import { Finding, finding } from "../findings/finding.ts";
-import { isStockJob, type Job } from "../findings/job.ts";
+import { Finding } from "../findings/finding.ts";
+import { changesOnlyStock, isReceiveOrCount, type Job } from "../findings/job.ts";
 import { trimCell } from "../read/data-records.ts";
 import type { TableKind } from "../read/found-table.ts";
-import { findHeadingRow, type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
+import { type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
 import { readRecords } from "../read/table-records.ts";
-import { type ColumnChoice, chooseColumns, findBareOptionColumn } from "./columns/column-choice.ts";
-import { isDeliveredHeading, meaningsInDelivery } from "./columns/delivery-columns.ts";
-import { createHeadingRecognizer, type HeadingMeaning } from "./columns/heading-meaning.ts";
-import type { ItemColumn } from "./columns/item-columns.ts";
+import type { TableSample } from "./columns/column-candidates.ts";
+import {
+  type ColumnChoice,
+  chooseColumns,
+  findBareOptionColumn,
+  type ShopColumns,
+} from "./columns/column-choice.ts";
+import { isDeliveredHeading } from "./columns/delivery-columns.ts";
 import { hasHeadingsOfOwnExport } from "./columns/quantity-meaning.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
-import { isBarcodeHeading, meaningsInStockFile } from "./columns/stock-headings.ts";
+import { isBarcodeHeading } from "./columns/stock-headings.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
-import { columnRemedy, findHeadingIndexes, type UserColumnMapping } from "./columns/user-column-mapping.ts";
-import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { createMeaningsReader, findBestHeadingRow, type HeaderRequest } from "./item-heading-row.ts";
+import { findShop, restrictionsHandledBy, shopColumnIndexes } from "./shops/shop-columns.ts";
+import type { ShopHeader } from "./shops/shop-header.ts";
 
 type PerLocationColumn = LocationInImportFile & { readonly columnIndex: number; readonly heading: string };
 
@@ -42,24 +48,11 @@ export interface TableHeader extends ColumnChoice, HeadingRow {
   readonly shop: ShopHeader | undefined;
   /** The columns that restrict the sale of an item, such as `Status` with the value `draft`. */
   readonly restrictions: readonly RestrictionColumn[];
-  /**
-   * The heading that the user chose with `--column options=HEADING`, if that column has bare values such as `XL`
-   * instead of `size=XL`. It is an empty string if the user turned the options column off.
-   */
-  readonly userOptionsHeading: string | undefined;
+  /** The heading of a column with bare values such as `XL`, if the user chose it with `--column options=HEADING`. */
+  readonly bareOptionHeading: string | undefined;
+  /** Whether the user has said, with an empty `--column options=`, that no column has options. */
+  readonly areOptionsTurnedOff: boolean;
 }
-
-/** What the request contributes to reading the headings. */
-interface HeaderRequest {
-  /** The market's currency. */
-  readonly currency: string;
-  readonly userColumnMapping: UserColumnMapping;
-  /** What the file is for. A delivery has the kind `receive`. `isStockJob` means `job=receive` or `job=count`. */
-  readonly job: Job;
-}
-
-/** The meaning of each heading in a row, by column index. */
-type Meanings = (HeadingMeaning | undefined)[];
 
 /**
  * Tells `findTable` how to recognize a table of items. Of a workbook's sheets, `findTable` reads the one with the best
@@ -92,33 +85,19 @@ function findHeader(firstText: string, isSheet: boolean, request: HeaderRequest)
   const perLocationColumns = findPerLocationColumns(headings, shop, request);
   const perLocationIndexes = perLocationColumns.map(({ columnIndex }) => columnIndex);
 
-  // Two kinds of column are read separately, and must not be assigned to a field: the per-location columns, and an
-  // options column with bare values (see `userOptionsHeading`).
-  const meanings = meaningsOf(headings);
-  for (const i of perLocationIndexes) meanings[i] = undefined;
-  const table = { headings, meanings, rows };
-  const bareOptionIndex = shop ? undefined : findBareOptionColumn(table, userColumnMapping);
-  const bareOptionHeading = bareOptionIndex === undefined ? undefined : headings[bareOptionIndex];
-  const mappingWithoutBareOptions = new Map(userColumnMapping);
-  if (bareOptionIndex !== undefined) {
-    mappingWithoutBareOptions.delete("options");
-    meanings[bareOptionIndex] = undefined;
-  }
-
-  // Assign the remaining columns to fields.
-  const shopColumns = shop === undefined ? undefined : shopColumnIndexes(shop, userColumnMapping);
-  let choice = chooseColumns(table, mappingWithoutBareOptions, shopColumns);
-  if (choice instanceof Finding && isStockJob(job)) {
-    // The error may be that both a barcode column and an item number column could be the sku. So try again without the
-    // barcode columns. Their cells are still compared with the market's items when the rows are matched.
-    const withoutBarcodes = meanings.map((one, i) => (isBarcodeHeading(headings[i] ?? "") ? undefined : one));
-    choice = chooseColumns({ ...table, meanings: withoutBarcodes }, mappingWithoutBareOptions, shopColumns);
-  }
+  const sample = { headings, meanings: meaningsOf(headings), rows };
+  // The field `options` holds pairs such as `size=XL`. A column with a bare `XL` is read like a column `Size` instead.
+  const bareOptionIndex = shop ? undefined : findBareOptionColumn(sample, userColumnMapping);
+  const fieldMapping = new Map(userColumnMapping);
+  if (bareOptionIndex !== undefined) fieldMapping.delete("options");
+  const readSeparately = [...perLocationIndexes, bareOptionIndex];
+  const shopColumns = shop && shopColumnIndexes(shop, userColumnMapping);
+  const choice = chooseFields(withoutMeanings(sample, readSeparately), fieldMapping, shopColumns, job);
   if (choice instanceof Finding) return choice.at(line).withHeadingsToChoose(headings);
 
   // Of the columns that are still unused, some may restrict the sale. That matters only if the file edits items.
   const usedIndexes = [...restrictionsHandledBy(shop), ...choice.columns.values(), ...perLocationIndexes];
-  const readsOnlyStock = job.kind === "receive" || isStockJob(job) || shop?.format.listsOnlyStock;
+  const readsOnlyStock = changesOnlyStock(job) || shop?.format.listsOnlyStock;
   return {
     ...headingRow,
     ...choice,
@@ -126,52 +105,31 @@ function findHeader(firstText: string, isSheet: boolean, request: HeaderRequest)
     perLocationColumns,
     shop,
     restrictions: readsOnlyStock ? [] : findRestrictions(headings, usedIndexes, userColumnMapping),
-    userOptionsHeading: userColumnMapping.get("options") === "" ? "" : bareOptionHeading,
+    bareOptionHeading: bareOptionIndex === undefined ? undefined : headings[bareOptionIndex],
+    areOptionsTurnedOff: userColumnMapping.get("options") === "",
   };
 }
 
-/** Finds the row that has a shop's headings, or else the row whose cells name the most item fields. */
-function findBestHeadingRow(
-  firstText: string,
-  isSheet: boolean,
-  meaningsOf: (headings: readonly string[]) => Meanings,
-  userColumnMapping: UserColumnMapping,
-): HeadingRow | Finding {
-  // If no heading row is found, the error offers the cells of the longest row as headings to choose from.
-  let widest: readonly string[] = [];
-  const headingRow = findHeadingRow(firstText, isSheet, (cells) => {
-    if (cells.length > widest.length) widest = cells;
-    if (recognizeShop(cells) !== undefined) return Number.POSITIVE_INFINITY;
-    return countRecognizedFields(cells, meaningsOf(cells), userColumnMapping);
-  });
-  if (headingRow === undefined)
-    return finding.missingColumn`No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If the file uses other headings, map them to fields, as in ${columnRemedy("name")}.`.withHeadingsToChoose(
-      widest,
-    );
-  return headingRow;
-}
+/** Returns a copy of the sample in which these columns' headings name no field. */
+const withoutMeanings = (sample: TableSample, indexes: readonly (number | undefined)[]): TableSample => ({
+  ...sample,
+  meanings: sample.meanings.map((meaning, i) => (indexes.includes(i) ? undefined : meaning)),
+});
 
-/** Returns a function that gives the meanings of a row's headings. Deliveries and counts have their own rules. */
-function createMeaningsReader({ currency, userColumnMapping, job }: HeaderRequest) {
-  const meaningOf = createHeadingRecognizer(currency);
-  return (headings: readonly string[]): Meanings => {
-    const meanings = headings.map(meaningOf);
-    if (isStockJob(job)) return meaningsInStockFile(headings, meanings, userColumnMapping);
-    return job.kind === "receive" ? meaningsInDelivery(headings, meanings) : meanings;
-  };
-}
-
-/** How many item fields a row would supply as the heading row. All per-location quantities count as one. */
-function countRecognizedFields(
-  headings: readonly string[],
-  meanings: Meanings,
+/**
+ * Assigns the columns to item fields. If both `Barcode` and `Item No` could be the sku, the user must normally choose.
+ * The jobs `receive` and `count` take `Item No` without asking, because they search every such column for the item.
+ */
+function chooseFields(
+  sample: TableSample,
   userColumnMapping: UserColumnMapping,
-): number {
-  const fields = new Set(meanings.flatMap((meaning) => meaning?.column ?? []));
-  for (const [field, heading] of userColumnMapping)
-    if (findHeadingIndexes(heading, headings).length > 0) fields.add(field);
-  const hasPerLocationColumn = headings.some((heading) => parseLocationHeading(heading) !== undefined);
-  return fields.size + (hasPerLocationColumn ? 1 : 0);
+  shopColumns: ShopColumns | undefined,
+  job: Job,
+): ColumnChoice | Finding {
+  const choice = chooseColumns(sample, userColumnMapping, shopColumns);
+  if (!(choice instanceof Finding) || !isReceiveOrCount(job)) return choice;
+  const barcodeIndexes = sample.headings.flatMap((heading, i) => (isBarcodeHeading(heading) ? i : []));
+  return chooseColumns(withoutMeanings(sample, barcodeIndexes), userColumnMapping, shopColumns);
 }
 
 /** This many rows are examined to decide whether a column holds quantities or yes/no values. */
@@ -189,23 +147,6 @@ function sampleRows(firstText: string, { separator, line, headings }: HeadingRow
   return { above, rows };
 }
 
-/** Returns the shop that exported the file, unless the shop's format would read the wrong columns. */
-function findShop(
-  headings: readonly string[],
-  { userColumnMapping, job }: HeaderRequest,
-): ShopHeader | undefined {
-  // For a delivery, staff may add a column such as `Received` to a shop's export, or choose a quantity column. The
-  // format would read the exported stock instead of that column.
-  const hasOwnQuantityColumn = userColumnMapping.has("quantity") || headings.some(isDeliveredHeading);
-  if (job.kind === "receive" && hasOwnQuantityColumn) return undefined;
-  const shop = recognizeShop(headings);
-  const [userNameIndex] = findHeadingIndexes(userColumnMapping.get("name") ?? "", headings);
-  if (shop === undefined || userNameIndex === undefined) return shop;
-  // The format builds the names of variants from the shop's name column, so it cannot use any other name column.
-  const isShopNameColumn = shop.format.columns.name?.some((one) => shop.columnIndexOf(one) === userNameIndex);
-  return isShopNameColumn ? shop : undefined;
-}
-
 /** Returns the columns such as `quantity @ north`, or none if another column supplies the quantity. */
 function findPerLocationColumns(
   headings: readonly string[],
@@ -213,10 +154,8 @@ function findPerLocationColumns(
   { userColumnMapping, job }: HeaderRequest,
 ): PerLocationColumn[] {
   if (userColumnMapping.has("quantity")) return [];
-  // A delivery may also have a column such as `Received`. With `job=receive`, the user is asked later which columns to
-  // read. A request without the parameter `job` cannot answer questions, so `Received` wins.
-  const isDeliveryThatCannotAsk = job.kind === "receive" && !isStockJob(job);
-  if (isDeliveryThatCannotAsk && headings.some(isDeliveredHeading)) return [];
+  // A delivery may also have a column such as `Received`. If the user cannot be asked which to read, `Received` wins.
+  if (job.kind === "receive-without-questions" && headings.some(isDeliveredHeading)) return [];
   return headings.flatMap((heading, columnIndex) => {
     const name = shop?.format.locationOfHeading?.(heading);
     const location = name ? { name } : parseLocationHeading(heading);
@@ -224,33 +163,12 @@ function findPerLocationColumns(
   });
 }
 
-/** The indexes of the columns that restrict a sale, and that the shop's format converts by itself. */
-const restrictionsHandledBy = (shop: ShopHeader | undefined): number[] =>
-  shop?.format.handledRestrictionHeadings?.flatMap((heading) => shop.columnIndexOf(heading) ?? []) ?? [];
-
-/**
- * Returns the columns that a shop's format assigns to each field. `chooseColumns` decides about the fields that are
- * missing from the result. An empty list means that the field has no column.
- */
-function shopColumnIndexes(
-  { format, columnIndexOf }: ShopHeader,
-  userColumnMapping: UserColumnMapping,
-): ReadonlyMap<ItemColumn, readonly number[]> {
-  const known = new Map<ItemColumn, readonly number[]>();
-  for (const [field, headings] of Object.entries(format.columns) as [ItemColumn, readonly string[]][]) {
-    const columnIndexes = headings.flatMap((heading) => columnIndexOf(heading) ?? []);
-    // A format turns a field off by listing no headings for it. That differs from headings that the file lacks.
-    const fileLacksHeadings = headings.length > 0 && columnIndexes.length === 0;
-    if (userColumnMapping.has(field) || fileLacksHeadings) continue;
-    // Only the price may have several columns.
-    known.set(field, field === "price" ? columnIndexes : columnIndexes.slice(0, 1));
-  }
-  return known;
-}
-
 /** The indexes of the columns whose quantities are read. */
 export const quantityColumnIndexes = ({ columns, perLocationColumns }: TableHeader): number[] =>
   [columns.get("quantity") ?? [], perLocationColumns.map(({ columnIndex }) => columnIndex)].flat();
+
+/** Whether the file has the column `as exported`, in which Bazaar's own export records each item's values. */
+export const isOwnExport = ({ columns }: TableHeader): boolean => columns.has("exported");
 
 /** Whether a shop platform or Bazaar itself exported the file. */
 export const isExport = ({ shop, headings }: TableHeader): boolean =>

@@ -62,32 +62,28 @@ export interface TableLayout extends RowLayout {
   readonly variantColumnIndexes: readonly number[];
 }
 
-/**
- * `columns` maps each item field to the index of its column. `userOptionsHeading` names a column with values
- * such as `XL`, if the user chose one with `--column options=HEADING`. It is "" after an empty `--column options=`, and
- * otherwise undefined.
- */
-export function detectTableLayout({ headings, columns, userOptionsHeading }: TableHeader): TableLayout {
+export function detectTableLayout(header: TableHeader): TableLayout {
+  // `columns` has the columns that already supply an item field.
+  const { headings, columns, bareOptionHeading, areOptionsTurnedOff } = header;
   // This header serves only to find a column by its heading, in the same way as in a shop's export.
   const { columnIndexOf: indexOf } = createShopHeader(createShopFormat(genericTableFormat), headings);
   const isPresent = (heading: string): boolean => indexOf(heading) !== undefined;
   const isPresentAndUnused = (heading: string): boolean =>
     isPresent(heading) && ![...columns.values()].some((index) => index === indexOf(heading));
   // With an empty `--column options=`, only the options under the common headings are read.
-  const otherLanguageColumns = userOptionsHeading === "" ? [] : otherLanguageOptionColumns;
+  const otherLanguageColumns = areOptionsTurnedOff ? [] : otherLanguageOptionColumns;
   const options = [
     ...commonOptionColumns.filter(([, heading]) => isPresent(heading)),
     // A heading in another language counts only if its column does not already supply an item field.
     ...otherLanguageColumns.filter(([, heading]) => isPresentAndUnused(heading)),
   ];
-  // The column that the user chose is an option too, but must not be listed twice.
-  if (userOptionsHeading && !options.some(([, heading]) => indexOf(heading) === indexOf(userOptionsHeading)))
-    options.push(["", userOptionsHeading]);
+  // A column with values such as `XL` that the user chose is an option too, but must not be listed twice.
+  if (bareOptionHeading && !options.some(([, heading]) => indexOf(heading) === indexOf(bareOptionHeading)))
+    options.push(["", bareOptionHeading]);
   // A `product` column already says which rows are variants of one product, so no other column has to show that.
   const hasProductColumn = columns.has("product");
-  // *Typed* options are written out in one cell, as in `size=42; color=red`. They are not sought if
-  // `--column options=` is empty, or names a column with values such as `XL`.
-  const seeksTypedOptions = userOptionsHeading === undefined && !hasProductColumn;
+  // *Typed* options are written out in one cell, as in `size=42; color=red`. The user's own choice overrides them.
+  const seeksTypedOptions = !areOptionsTurnedOff && !bareOptionHeading && !hasProductColumn;
   const typedOptionsHeadings = seeksTypedOptions ? ["Options", "Option"].filter(isPresentAndUnused) : [];
   const layout = { ...genericTableFormat, options, typedOptionsHeadings };
   // `options.flat()` contains "" for each option that has no column for its name. `filter(Boolean)` below drops those.

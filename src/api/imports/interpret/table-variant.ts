@@ -7,7 +7,7 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { shortenText } from "../cells/fitted-text.ts";
 import type { Pair } from "../cells/pair-list.ts";
-import type { OptionColumnsIdentity } from "./columns/item-row.ts";
+import type { OptionColumnsIdentity } from "./columns/row-identity.ts";
 import { cleanCellText, possibleNames, toStoredName } from "./item-names.ts";
 import { sourceDigest } from "./item-source.ts";
 
@@ -29,9 +29,9 @@ export const storedOptionDigests = ({ variant: joinedDigests }: ItemSource): rea
   Array.from(joinedDigests.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
 
 /**
- * Builds a variant's `ItemSource` and the names that its item may get. `product` is the product's name, and the
- * source's `handle` is a digest of that name. `productKey` is the row's cell under `Handle`, or "". The key is not part
- * of the source, and only serves to make a name unique, as in `Mug (mug-2)`.
+ * Builds a variant's `ItemSource` and the names that its item may get. `product` is the product's name.
+ * `productKey` is a text such as `mug-2` that the table has for the product, or "". The key is not part of the source,
+ * and only serves to make a name unique, as in `Mug (mug-2)`.
  */
 export function buildOptionColumnsIdentity(
   product: string,

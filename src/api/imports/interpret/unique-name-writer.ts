@@ -13,8 +13,8 @@ import { shortenText } from "../cells/fitted-text.ts";
 import { writePairs } from "../cells/pair-list.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
-import type { ColumnCells } from "./columns/item-columns.ts";
-import type { ItemAndProductNames } from "./columns/item-row.ts";
+import type { FieldTexts } from "./columns/item-fields.ts";
+import type { ItemAndProductNames } from "./columns/row-identity.ts";
 import { shortenWithWarning } from "./columns/row-texts.ts";
 import {
   appendCodeToName,
@@ -66,7 +66,7 @@ export class UniqueNameWriter {
    * fallback if another item of the market has the name in `cells`. Returns `undefined` if the item has no name, or no
    * code to append.
    */
-  writeNames(cells: ColumnCells, item: ShopItem, warn: AddRowWarning): ItemAndProductNames | undefined {
+  writeNames(cells: FieldTexts, item: ShopItem, warn: AddRowWarning): ItemAndProductNames | undefined {
     const { variant, pool } = item;
     // `owner` identifies this item among the file's items. `item.id` is empty if the sku alone identifies the item.
     const owner = item.id || cells.sku || "";
@@ -91,7 +91,7 @@ export class UniqueNameWriter {
   }
 
   /** Reserves the row's sku for the item `owner`. Empties the cell if the sku is too long, or another item has it. */
-  #claimOrClearSku(cells: ColumnCells, owner: string, warn: AddRowWarning): void {
+  #claimOrClearSku(cells: FieldTexts, owner: string, warn: AddRowWarning): void {
     if (!cells.sku) return;
     const earlierOwner = this.#skuOwners.get(cells.sku);
     if (earlierOwner !== undefined && earlierOwner !== owner) {
@@ -109,7 +109,7 @@ export class UniqueNameWriter {
    * the item, and `Mug (mug-2)` for the product.
    */
   #writeProductAndOptions(
-    cells: ColumnCells,
+    cells: FieldTexts,
     variant: NonNullable<ShopItem["variant"]>,
     warn: AddRowWarning,
   ): { readonly name: string; readonly namesWithCode?: ItemAndProductNames } {

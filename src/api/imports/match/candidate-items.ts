@@ -1,221 +1,112 @@
 /**
- * Fetches the *candidates* for a batch of imported rows: all existing items that the rows may refer to. The rows can
- * then be matched without further queries. This file decides no match, so it fetches generously.
+ * The *candidates* for a batch of imported rows: the existing items that the rows may refer to, indexed by everything
+ * that can identify an item.
  *
- * For the row `Mug` with the size `Large` and the sku `M-L`, `lookUpCandidates` fetches:
- * 1. the relatives of the row: the variants of the product `Mug`, and the items that a row `Mug` once added;
- * 2. the items called `Mug` or `Mug - Large`, and the item with the sku `M-L`;
- * 3. all variants of that last item's product, if that item is not `Large`.
- *
- * Step 1 uses *sources*. A source is what the market stores about a row that added or updated an item: the exporting
- * `system`, a digest for the product (`handle`), and a digest for the item within it (`variant`).
- *
- * A market with old rules lacks `market.findVariantSources`, and perhaps `market.sources`. Those queries are skipped.
+ * An item's *source* is what the market has stored about the row that added or updated it: the exporting `system`, such
+ * as Shopify, a digest for the product (`handle`), and a digest for the item within that product (`variant`).
  */
 
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { exceedsNameLength, foldName } from "../../../market/values/names.ts";
-import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
+import { foldName } from "../../../market/values/names.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
-import type { ItemAndProductNames, ItemFileRow, ShopExportIdentity } from "../interpret/columns/item-row.ts";
+import type { ShopKeys } from "../interpret/columns/row-identity.ts";
 import { sourceKey } from "../interpret/file-sources.ts";
 import { genericTableSystem } from "../interpret/table-variant.ts";
-import { hasOptionsOf, productNameOf } from "./item-likeness.ts";
-import type { MarketLookup } from "./market-lookup.ts";
+import { productNameOf } from "./item-likeness.ts";
 
-export interface CandidateItems {
-  readonly items: CandidateItemIndex;
-  /** Each item's source, keyed by the item's id. */
-  readonly sources: ReadonlyMap<number, ItemSource | undefined>;
-  /** The items by their whole source, which `sourceKey` turns into one text. */
-  readonly bySourceKey: ReadonlyMap<string, ItemRow>;
-  /** The items by their source's `handle`. Items without a known source are under `undefined`. */
-  readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
-  /** The items by their source's `variant`. Items without a known source are under `undefined`. */
-  readonly byVariantDigest: ReadonlyMap<string | undefined, readonly ItemRow[]>;
-  /** Maps a product's normalised name (`nameKey`) to some of its variants, not necessarily all. */
-  readonly byProduct: ReadonlyMap<string, readonly ItemRow[]>;
-}
+export const isSameProduct = (a: ItemSource, b: ItemSource): boolean => a.handle === b.handle;
 
-type SourcesByItem = Map<number, ItemSource | undefined>;
+/** Whether two sources have the same id or options, whatever their products are. */
+export const hasSameItemKey = (a: ItemSource, b: ItemSource): boolean => a.variant === b.variant;
 
-/** Fetches and indexes the items that the rows may refer to. */
-export async function lookUpCandidates(
-  rows: readonly ItemFileRow[],
-  market: MarketLookup,
-): Promise<CandidateItems> {
-  const needsSources = rows.some((row) => identityOf(row) !== undefined);
-  const sources: SourcesByItem = needsSources ? await lookUpRelatives(rows, market) : new Map();
-  const itemsByKeys = await market.items(itemKeys(rows, sources.keys()));
-  const furtherVariants = await lookUpVariantsOfContradictoryRows(rows, itemsByKeys, market);
-  // Several queries may return the same item.
-  const items = [...new Map([...itemsByKeys, ...furtherVariants].map((item) => [item.id, item])).values()];
-  // The sources of some items are still unknown, for example if an item was found only by its name or sku.
-  const idsWithUnknownSource = items.map(({ id }) => id).filter((id) => !sources.has(id));
-  if (needsSources && market.sources && idsWithUnknownSource.length > 0) {
-    const found = await market.sources({ ids: idsWithUnknownSource, handles: [], products: [] });
-    for (const { item: id, source } of found) sources.set(id, source);
-  }
-  return indexCandidates(items, sources);
-}
+/** Returns the source that an item has if it belongs to the same product as `other`. */
+export const movedToProductOf = (source: ItemSource, other: ItemSource): ItemSource => ({
+  ...source,
+  handle: other.handle,
+});
 
-/**
- * A row's *identity* has the source and the names that an earlier import would have given to the row's item. Only the
- * rows of a shop's export, or of a table with option columns such as `Size`, have an identity.
- */
-const identityOf = (row: ItemFileRow) => row.shopExportIdentity ?? row.optionColumnsIdentity;
+export class CandidateItems {
+  readonly #sourcesByItemId: ReadonlyMap<number, ItemSource | undefined>;
+  readonly #byId = new Map<number, ItemRow>();
+  readonly #byName = new Map<string, ItemRow>();
+  readonly #bySku = new Map<string, ItemRow>();
+  readonly #bySource = new Map<string, ItemRow>();
+  readonly #byProductDigest: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  readonly #byItemDigest: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  /** The items without a product are under "". */
+  readonly #byProductName: ReadonlyMap<string, readonly ItemRow[]>;
 
-/** Removes duplicates and `undefined`. */
-const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
-  [...new Set(values)].filter((value) => value !== undefined);
-
-/** Step 1: finds the items of the rows' products. Returns their sources, keyed by item id. */
-async function lookUpRelatives(rows: readonly ItemFileRow[], market: MarketLookup): Promise<SourcesByItem> {
-  // A shop may have its own id for an item. The digest of that id may be stored as the source's `variant`.
-  const itemIdDigests = distinct(rows.map((row) => row.shopExportIdentity?.platformItemId?.digest));
-  // A row with options is compared with every variant of its product. Only `findVariantSources` returns them all.
-  const productNames = distinct(
-    rows.flatMap(({ optionColumnsIdentity }) => [
-      optionColumnsIdentity?.plainNames.product,
-      optionColumnsIdentity?.namesWithId.product,
-    ]),
-  );
-  const byIdOrProduct =
-    market.findVariantSources && itemIdDigests.length + productNames.length > 0
-      ? await market.findVariantSources({ variants: itemIdDigests, products: productNames })
-      : [];
-  const handles = distinct([
-    ...rows.map((row) => identityOf(row)?.source.handle),
-    // An earlier import may have stored another handle for the same row.
-    ...rows.flatMap((row) => row.shopExportIdentity?.alternativeSources.map(({ handle }) => handle)),
-    // The handle of an item that was just found leads to the other variants of its product.
-    ...byIdOrProduct.map(({ source }) => source?.handle),
-  ]);
-  const products = distinct(possibleNamePairs(rows).map(({ product }) => product));
-  const byHandleOrProduct = (await market.sources?.({ ids: [], handles, products })) ?? [];
-  return new Map([...byIdOrProduct, ...byHandleOrProduct].map(({ item: id, source }) => [id, source]));
-}
-
-/** Step 2: lists the ids, names and skus of the items to fetch, including the ids from step 1. */
-function itemKeys(rows: readonly ItemFileRow[], idsOfRelatives: Iterable<number>) {
-  // In a delivery or count, each cell that may name the item (`labels`) is tried both as a name and as a sku.
-  const labelTexts = rows
-    .flatMap((row) => row.labels?.map(({ text }) => text))
-    .filter((text) => text && !exceedsNameLength(text));
-  const namesFromThisFile = possibleNamePairs(rows).map(({ name }) => name);
-  // An item's name depends on the other rows of the file that added it, so an earlier file may have named it otherwise.
-  const namesFromOtherFiles = rows.flatMap((row) => [
-    row.nameWithoutSku, // `Mug` for the row `Mug (SKU-7)`
-    row.nameBeforeVariantsChanged, // `Mug - Regular` for the row `Mug`
-    row.optionColumnsIdentity?.nameWithoutOptions, // `Mug` for the row `Mug - Large`
-  ]);
-  const skus = rows.flatMap((row) => [
-    row.sku,
-    // Bazaar 0.3 stored the cell under `Product ID` as the sku.
-    row.productIdCell,
-    // A spreadsheet may have turned the sku `12E3` into the number `12000`.
-    ...scientificNotationCodes(row.sku ?? ""),
-  ]);
-  return {
-    // A row of Bazaar's own export has its item's id.
-    ids: distinct([...rows.map(({ exported }) => exported?.id), ...idsOfRelatives]),
-    names: distinct([...labelTexts, ...namesFromThisFile, ...namesFromOtherFiles]),
-    skus: distinct([...labelTexts, ...skus]),
-  };
-}
-
-/**
- * Lists each item name that the rows may get, paired with its product's name. Besides `Mug - Large` of `Mug`, these are
- * the names that are used if `Mug` is taken, such as `Mug (mug-2) - Large` of `Mug (mug-2)`.
- */
-function possibleNamePairs(rows: readonly ItemFileRow[]): readonly Partial<ItemAndProductNames>[] {
-  // A row serves as a pair, because it has the fields `name` and `product`.
-  const ofRows = rows.flatMap((row) => (row.namesWithSkuOrId ? [row, row.namesWithSkuOrId] : row));
-  const identities = rows.map(identityOf).filter((identity) => identity !== undefined);
-  return [...ofRows, ...identities.flatMap(({ plainNames, namesWithId }) => [plainNames, namesWithId])];
-}
-
-/**
- * Step 3: fetches all variants of a product if a row has the sku of one variant, but other options. A row with the sku
- * `SHIRT-M` and the size `L` may mean the shirt in either size.
- */
-async function lookUpVariantsOfContradictoryRows(
-  rows: readonly ItemFileRow[],
-  foundItems: readonly ItemRow[],
-  market: MarketLookup,
-): Promise<readonly ItemRow[]> {
-  const items = new CandidateItemIndex(foundItems);
-  const products = distinct(
-    rows.map((row) => {
-      const item = items.withSku(row.sku ?? "");
-      return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
-    }),
-  );
-  if (products.length === 0 || !market.findVariantSources) return [];
-  const variants = await market.findVariantSources({ variants: [], products });
-  return market.items({ ids: variants.map(({ item: id }) => id), names: [], skus: [] });
-}
-
-function indexCandidates(items: readonly ItemRow[], sources: SourcesByItem): CandidateItems {
-  const bySourceKey = new Map<string, ItemRow>();
-  for (const item of items) {
-    const source = sources.get(item.id);
-    if (source !== undefined) bySourceKey.set(sourceKey(source), item);
-  }
-  return {
-    items: new CandidateItemIndex(items),
-    sources,
-    bySourceKey,
-    byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),
-    byVariantDigest: Map.groupBy(items, ({ id }) => sources.get(id)?.variant),
-    byProduct: Map.groupBy(items, ({ links }) => nameKey(links?.product?.name ?? "")),
-  };
-}
-
-/** The items that the rows may refer to, indexed by each of their identifiers. */
-export class CandidateItemIndex {
-  readonly #itemsById = new Map<number, ItemRow>();
-  readonly #itemsByName = new Map<string, ItemRow>();
-  readonly #itemsBySku = new Map<string, ItemRow>();
-
-  constructor(items: readonly ItemRow[]) {
+  constructor(
+    items: readonly ItemRow[],
+    sourcesByItemId: ReadonlyMap<number, ItemSource | undefined> = new Map(),
+  ) {
+    this.#sourcesByItemId = sourcesByItemId;
     for (const item of items) {
-      this.#itemsById.set(item.id, item);
-      this.#itemsByName.set(foldName(item.name), item);
-      if (item.sku !== undefined) this.#itemsBySku.set(item.sku, item);
+      const source = this.sourceOf(item);
+      this.#byId.set(item.id, item);
+      this.#byName.set(foldName(item.name), item);
+      if (item.sku !== undefined) this.#bySku.set(item.sku, item);
+      if (source !== undefined) this.#bySource.set(sourceKey(source), item);
     }
+    this.#byProductDigest = Map.groupBy(items, (item) => this.sourceOf(item)?.handle);
+    this.#byItemDigest = Map.groupBy(items, (item) => this.sourceOf(item)?.variant);
+    this.#byProductName = Map.groupBy(items, (item) => nameKey(productNameOf(item) ?? ""));
   }
 
   withId(id: number): ItemRow | undefined {
-    return this.#itemsById.get(id);
+    return this.#byId.get(id);
   }
 
   /** Finds an item by name, with the market's matching rules. The name is tried as written, and then normalized. */
   withName(name: string): ItemRow | undefined {
-    return this.#itemsByName.get(foldName(name)) ?? this.#itemsByName.get(foldName(comparableText(name)));
+    return this.#byName.get(foldName(name)) ?? this.#byName.get(foldName(comparableText(name)));
   }
 
   withSku(sku: string): ItemRow | undefined {
-    return this.#itemsBySku.get(sku);
+    return this.#bySku.get(sku);
   }
-}
 
-export const findItemBySource = (source: ItemSource, candidates: CandidateItems): ItemRow | undefined =>
-  candidates.bySourceKey.get(sourceKey(source));
+  withSource(source: ItemSource): ItemRow | undefined {
+    return this.#bySource.get(sourceKey(source));
+  }
 
-/** Returns the item's source, but only if the item was imported from the row's shop system. */
-export function sourceInSameSystem(
-  item: ItemRow,
-  identity: ShopExportIdentity,
-  candidates: CandidateItems,
-): ItemSource | undefined {
-  const itemSource = candidates.sources.get(item.id);
-  return itemSource?.system === identity.source.system ? itemSource : undefined;
-}
+  /** Returns the items whose source has this digest of an id. */
+  withItemDigest(digest: string): readonly ItemRow[] {
+    return this.#byItemDigest.get(digest) ?? [];
+  }
 
-/** Returns the shop system, such as Shopify, from whose export the item was imported, if any. */
-export function shopOfItem(item: ItemRow, candidates: CandidateItems): string | undefined {
-  const system = candidates.sources.get(item.id)?.system;
-  return system === genericTableSystem ? undefined : system;
+  /** Returns the items whose source has the same product as this source. */
+  importedWithProductOf(source: ItemSource): readonly ItemRow[] {
+    return this.#byProductDigest.get(source.handle) ?? [];
+  }
+
+  /** Returns those variants of the market's product with this name that were fetched. The product may have more. */
+  variantsOf(product: string): readonly ItemRow[] {
+    return this.#byProductName.get(nameKey(product)) ?? [];
+  }
+
+  /** The greatest number of variants that were fetched for one product. */
+  largestProductSize(): number {
+    let size = 0;
+    for (const [product, variants] of this.#byProductName)
+      if (product !== "") size = Math.max(size, variants.length);
+    return size;
+  }
+
+  sourceOf(item: ItemRow): ItemSource | undefined {
+    return this.#sourcesByItemId.get(item.id);
+  }
+
+  /** Returns the item's source, but only if the item was imported from the same shop platform as the row. */
+  sourceInShopOf(item: ItemRow, row: ShopKeys): ItemSource | undefined {
+    const source = this.sourceOf(item);
+    return source?.system === row.source.system ? source : undefined;
+  }
+
+  /** Returns the shop platform, such as Shopify, from whose export the item was imported, if any. */
+  shopOf(item: ItemRow): string | undefined {
+    const system = this.sourceOf(item)?.system;
+    return system === genericTableSystem ? undefined : system;
+  }
 }

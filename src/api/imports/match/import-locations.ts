@@ -8,9 +8,8 @@
  *   South          by *confirming* `South` as new        `South` is added, and the units go there
  *   Nroth          nothing                               a `Finding` tells the user that there is no such location
  *
- * The last row has exceptions: a name is added unconfirmed if it is in a heading, such as `on hand @ South`, or if the
- * file has `addsLocationsWithoutAsking`. A request with `job=receive` or `job=count` never adds a location.
- * In messages, an alias is called a "renamed location" or `--same-location`.
+ * A name in a heading, such as `on hand @ South`, needs no confirmation. The jobs `receive` and `count` never add a
+ * location. In messages, an alias is called a "renamed location" or `--same-location`.
  */
 
 import { nearest } from "../../../lib/nearest.ts";
@@ -19,30 +18,15 @@ import { defaultLocation, onHand } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { quoteList } from "../findings/quote-cell-text.ts";
-import {
-  askForLocation,
-  askForSameLocation,
-  byInterface,
-  forgetRenamings,
-  jobRemedy,
-} from "../findings/remedies.ts";
+import { askForLocation, askForSameLocation, byInterface, forgetRenamings } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
-import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
-import { rowQuantities } from "../interpret/columns/item-row.ts";
 import type { LocationInImportFile } from "../interpret/columns/store-columns.ts";
-import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
-import type { ItemFile } from "../interpret/item-file.ts";
 
 export const renamingAdvice = (name: string): Phrase =>
   phrase`For a renamed location, use ${askForSameLocation(name)}.`;
-
-const ignoreLocationColumn = columnRemedy("location", "");
-
-/** For a file whose location column really names *bins*: shelves within one location. */
-export const binsAdvice = phrase`If all rows name bins of one location, use ${jobRemedy("count")} with ${ignoreLocationColumn}.`;
 
 /** Offers to choose the location. The command line shows `message`, and the browser `text`. */
 const chooseLocationRemedy: Phrase = {
@@ -87,42 +71,6 @@ export class ImportLocations {
     return this.#locationsByName.size > 1;
   }
 
-  /**
-   * Returns the row with its locations named as in the market, or a finding if a location is unusable.
-   * `replacesStock` is true if the import edits items and sets their stock. It only selects the advice in findings.
-   */
-  resolveRow(given: ItemFileRow, file: ItemFile, replacesStock: boolean): ItemFileRow | Finding {
-    const row = this.#resolveNamesWithoutQuantities(given);
-    // `stocks` has the row's quantities at named locations.
-    if (row.stocks === undefined) return row;
-    const stocks = new Map<string, ImportedLocationStock>();
-    for (const { location: name, quantity } of rowQuantities(row)) {
-      const location = this.find(name) ?? this.#addOrRefuse(name, file, replacesStock);
-      if (location instanceof Finding) return location;
-      if (stocks.has(location.name)) {
-        const mayNameBins = replacesStock && file.shop === undefined && file.columns.has("location");
-        return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. ${mayNameBins ? binsAdvice : "Write all of its units there under one name."}`;
-      }
-      stocks.set(location.name, { location: location.name, quantity });
-    }
-    // The sold but unshipped units that the exporting shop has deducted are listed by location too.
-    const deducted = row.unitsDeductedByShop?.map((stock) => ({
-      ...stock,
-      location: this.#marketName(stock.location),
-    }));
-    // A row keeps the default location's units in `quantity`, and only those of other locations in `stocks`. A name in
-    // `stocks` may have been resolved to `default`, as with the alias `Mall=default`. Its units then go to `quantity`.
-    const { stocks: _, ...rowWithoutStocks } = row;
-    const atDefault = row.quantity === undefined ? stocks.get(defaultLocation) : undefined;
-    stocks.delete(defaultLocation);
-    return {
-      ...rowWithoutStocks,
-      ...(atDefault && { quantity: atDefault.quantity, isDefaultLocationNamed: true }),
-      ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
-      ...(deducted && { unitsDeductedByShop: deducted }),
-    };
-  }
-
   /** Returns the location that a name in the file means. An alias takes precedence over a location of the same name. */
   find(name: string): LocationDefinition | undefined {
     const key = nameKey(name);
@@ -135,7 +83,7 @@ export class ImportLocations {
     if (known?.sells && !sells)
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
-    return this.#jobAllowsNewLocations ? this.#add(name, sells) : this.#refuseForJob(name, "");
+    return this.#jobAllowsNewLocations ? this.add({ name, sells }) : this.refuseNewLocation(name, "");
   }
 
   /** Records the user's confirmations and aliases. Returns a finding for a bad alias. */
@@ -178,8 +126,9 @@ export class ImportLocations {
    * `default`, while the units that the market already has at its own location `Mall` stay there.
    */
   aliasProblem(item: ItemRow): Finding | undefined {
+    // `places` are the item's stocks at the locations other than `default`.
     const aliasedStock = item.places?.find(
-      (stock) => onHand(stock) > 0 && this.#marketName(stock.location) !== stock.location,
+      (stock) => onHand(stock) > 0 && this.marketName(stock.location) !== stock.location,
     );
     return (
       aliasedStock &&
@@ -201,27 +150,14 @@ export class ImportLocations {
     return finding.unknownLocation`There is no location ${{ name }}. ${advice} A new one must be added first.${remedies}`;
   }
 
-  /** Handles an unknown location for which a row has a quantity. */
-  #addOrRefuse(name: string, file: ItemFile, replacesStock: boolean): LocationDefinition | Finding {
-    const { addsLocationsWithoutAsking, columns } = file;
-    if (!this.#jobAllowsNewLocations) {
-      const bins = phrase` If all rows name bins of one location, say so with ${ignoreLocationColumn}.`;
-      return this.#refuseForJob(name, columns.has("location") ? bins : "");
-    }
-    if (addsLocationsWithoutAsking || this.isConfirmedNew(name)) return this.#add(name, true);
-    const advice = replacesStock
-      ? binsAdvice
-      : phrase`To add all that the file names, use ${columnRemedy("location", columns.get("location"))}. If they are shelves, leave them out with ${ignoreLocationColumn}.`;
-    return this.notFoundProblem(name, phrase` ${advice} ${renamingAdvice(name)}`);
-  }
-
   /** Refuses an unknown name because the job may add no locations. */
-  #refuseForJob(name: string, advice: Phrase | string): Finding {
+  refuseNewLocation(name: string, advice: Phrase | string): Finding {
     if (this.unknownNames.size < importLimits.listLengthMax) this.unknownNames.add(name);
     return this.notFoundProblem(name, phrase`${advice} ${renamingAdvice(name)}`);
   }
 
-  #add(given: string, sells: boolean): LocationDefinition | Finding {
+  /** Adds a location to the plan, unless the market would refuse it. */
+  add({ name: given, sells }: LocationDefinition): LocationDefinition | Finding {
     const name = comparableText(given);
     const nameProblem = textProblem(name) ?? newTextProblem(name);
     if (nameProblem !== undefined) return finding.invalidLocation`The location ${{ name }} ${nameProblem}.`;
@@ -229,15 +165,6 @@ export class ImportLocations {
       return finding.invalidLocation`The location ${{ name }} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
     return this.#register({ name, sells });
-  }
-
-  /** Resolves the location of the row's bin, and the locations that do not carry its item. It adds no location. */
-  #resolveNamesWithoutQuantities(given: ItemFileRow): ItemFileRow {
-    const notCarrying = given.locationsNotCarryingItem?.flatMap((name) => this.find(name)?.name ?? []);
-    const binLocation = given.binLocation && this.find(given.binLocation)?.name;
-    const row = { ...given, ...(binLocation && { binLocation }) };
-    if (notCarrying) row.locationsNotCarryingItem = notCarrying;
-    return row;
   }
 
   /**
@@ -250,7 +177,8 @@ export class ImportLocations {
     return alias.indexOf("=");
   }
 
-  #marketName(name: string): string {
+  /** Returns the market's name for a location of the file, or the same name if the market has no such location. */
+  marketName(name: string): string {
     return this.find(name)?.name ?? name;
   }
 

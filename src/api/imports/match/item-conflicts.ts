@@ -12,7 +12,7 @@ import { importLimits } from "../findings/limits.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import type { CandidateItemIndex } from "./candidate-items.ts";
+import type { CandidateItems } from "./candidate-items.ts";
 import { isSameName } from "./item-likeness.ts";
 
 export interface ItemConflict {
@@ -39,7 +39,7 @@ const isNameOfItem = (text: string, { name, sku = "", title, links }: ItemRow): 
  */
 export function findItemConflict(
   { line, labels = [] }: ItemFileRow,
-  marketItems: CandidateItemIndex,
+  marketItems: CandidateItems,
   matchesNoItem = false,
 ): ItemConflict | undefined {
   const items = new Map<string, ItemRow | undefined>();
@@ -66,7 +66,7 @@ export function findItemConflict(
  */
 export function matchByLabels(
   row: ItemFileRow,
-  marketItems: CandidateItemIndex,
+  marketItems: CandidateItems,
   decidingHeading = "",
 ): ItemRow | ItemConflict | undefined {
   const { sku, name = "", optionColumnsIdentity } = row;

@@ -6,6 +6,20 @@ import { type Finding, finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 
+/** A row that has matched no item, and an existing item that the row may mean all the same. */
+export interface SimilarPair {
+  readonly row: ItemFileRow;
+  readonly item: ItemRow;
+  /** How likely the row is to mean the item. */
+  readonly degree: "possible" | "likely" | "certain";
+  /**
+   * The two names, of items or of products, that seem to mean the same. Absent if the pair was found by its options.
+   */
+  readonly names?: { readonly inFile: string; readonly inMarket: string };
+  /** True if the pair singles out one variant of a product, as `Mug - Lrage` singles out `Mug - Large`. */
+  readonly meansVariant?: boolean;
+}
+
 export const productNameOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
 
 export const productOrItemName = (item: ItemRow): string => productNameOf(item) ?? item.name;

@@ -19,15 +19,20 @@ type Keys<Names extends string> = {
 
 /**
  * An item's *source* is its identity in the file that it was imported from: a digest for its product (`handle`), and
- * one for the item within it (`variant`). A market whose rules are too old lacks the queries for sources.
+ * one for the item within it (`variant`). A market with older rules (an older version of Bazaar's logic) lacks the
+ * queries for sources. They then find nothing.
  */
 export interface MarketLookup {
   /** Returns the items that have any of these ids, names or skus. */
   items(keys: Keys<"ids" | "names" | "skus">): Promise<ItemRow[]>;
   /** Returns the sources of the items with these ids or handles, and of the *first* variant of each named product. */
-  readonly sources?: (keys: Keys<"ids" | "handles" | "products">) => Promise<FoundSource[]>;
+  sources(keys: Keys<"ids" | "handles" | "products">): Promise<FoundSource[]>;
   /** Returns the sources of the items with these variant digests, and of *all* variants of each named product. */
-  readonly findVariantSources?: (keys: Keys<"variants" | "products">) => Promise<FoundSource[]>;
+  sourcesWithAllVariants(keys: Keys<"variants" | "products">): Promise<FoundSource[]>;
+  /** Whether the market stores sources, and so answers `sources`. */
+  readonly storesSources: boolean;
+  /** Whether the market answers `sourcesWithAllVariants`, and lets an import correct the name of a shop's item. */
+  readonly allowsCorrections: boolean;
 }
 
 /**
@@ -61,11 +66,13 @@ export function createMarketLookup(reads: TableReads, hasRules: (since: number) 
     };
     return [...(await lookUpHalf(0)), ...(await lookUpHalf(1))];
   }
+  const [storesSources, allowsCorrections] = [hasRules(integritySince), hasRules(correctionsSince)];
   return {
+    storesSources,
+    allowsCorrections,
     items: (keys) => lookUp("matching", keys, itemsTable.row),
-    ...(hasRules(integritySince) && { sources: (keys) => lookUp("item-sources", keys, foundSource) }),
-    ...(hasRules(correctionsSince) && {
-      findVariantSources: (keys) => lookUp("item-relatives", keys, foundSource),
-    }),
+    sources: async (keys) => (storesSources ? await lookUp("item-sources", keys, foundSource) : []),
+    sourcesWithAllVariants: async (keys) =>
+      allowsCorrections ? await lookUp("item-relatives", keys, foundSource) : [],
   };
 }

@@ -8,8 +8,7 @@
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { type Job, unanswered } from "../findings/job.ts";
-import { nameKey } from "../interpret/columns/exported-item.ts";
+import { baseKindOf, type Job, unanswered } from "../findings/job.ts";
 import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
 import { adviceIfImportWasWrong } from "../read/hidden-parts.ts";
 import type { CandidateItems } from "./candidate-items.ts";
@@ -47,7 +46,7 @@ export class RowQuestions {
     // The row's option values as one text, such as `L / red`.
     const options = optionsLabel(statedOptionsOf(row));
     if (options === "") return undefined;
-    const item = candidates.items.withSku(row.sku ?? "");
+    const item = candidates.withSku(row.sku ?? "");
     const answer = this.#job.answers.get("variant");
     if (item === undefined || answer === "sku") return undefined;
     const product = productNameOf(item);
@@ -55,7 +54,7 @@ export class RowQuestions {
     if (optionsAgreeWithSku) return undefined;
 
     // `item` is what the row's sku means, and `variant` is what the row's options mean.
-    const variantsOfProduct = product ? (candidates.byProduct.get(nameKey(product)) ?? []) : [];
+    const variantsOfProduct = product ? candidates.variantsOf(product) : [];
     const [variant, secondVariant] = variantsOfProduct.filter((one) => hasOptionsOf(row, one));
     const isVariantUnique = variant !== undefined && secondVariant === undefined;
     if (isVariantUnique && answer === "options") return variant;
@@ -93,7 +92,7 @@ export class RowQuestions {
         .at(this.#otherUnitLine)
         .with({
           choices: [{ answer: "unit=confirm", label: "Yes, read them as they are" }],
-          warningIfNotAsked: phrase`${doubt} This import reads the quantities as they are. ${adviceIfImportWasWrong[this.#job.kind]}`,
+          warningIfNotAsked: phrase`${doubt} This import reads the quantities as they are. ${adviceIfImportWasWrong[baseKindOf(this.#job)]}`,
         });
     return unanswered(this.#job, [
       this.#variantQuestion,

@@ -1,24 +1,23 @@
 /**
- * Chooses the names of the items and products that a shop's export adds to the market. A shop allows several items
- * named `Mug`, but a market does not. So a name that is taken gets a *code* in brackets. For three new items:
+ * Chooses the names of the items and products that a shop platform's export adds to the market. A shop allows several
+ * items named `Mug`, but a market does not. So a name that is taken gets a *code* in brackets. An item gets the first
+ * of these names that is free:
  *
- *     shop's id   name   sku     name in the market   taken from
- *     mug         Mug    SKU-6   Mug                  `identity.plainNames`
- *     mug-2       Mug    SKU-7   Mug (SKU-7)          `row.namesWithSkuOrId`
- *     mug-3       Mug            Mug (mug-3)          `row.namesWithSkuOrId`, which uses the id if there is no sku
+ * 1. Its *plain name*: `Mug`.
+ * 2. Its *fallback name*, whose code is normally the sku: `Mug (SKU-7)`.
+ * 3. Its *name with id*, whose code is the shop's id for the item or its product: `Mug (mug-2)`.
  *
- * The last resort is `identity.namesWithId`, whose code is the shop's id for the item or product. Each such field
- * has the item's `name`. For a variant such as `Mug - Large`, it may also have the name of the `product`, `Mug`.
+ * A *variant*, such as `Mug - Large`, also needs a name for its product: `Mug`, or else `Mug (mug-2)`.
  *
- * An item's *source* says where in a shop the item came from. Its `handle` identifies the shop's product.
- * `candidates` are the market's items that the row may refer to.
+ * A `ShopItemSearch` has one `row`, its `identity` in the shop, and the market's items that the row may refer to
+ * (`candidates`). An item's *source* is the stored form of that identity. Its `handle` stands for the shop's product.
  */
 import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { findItemBySource, sourceInSameSystem } from "./candidate-items.ts";
+import { movedToProductOf } from "./candidate-items.ts";
 import { isSameName, productNameOf } from "./item-likeness.ts";
 import type { ShopItemSearch } from "./shop-item-search.ts";
 
@@ -73,23 +72,23 @@ export class ShopItemNamer {
     const plainName = identity.plainNames.product ?? "";
     const nameWithId = identity.namesWithId.product ?? "";
     // If an earlier import has named the product `Mug (mug-2)`, the product keeps that name even if `Mug` is free now.
-    if (candidates.byProduct.has(nameKey(nameWithId))) return nameWithId;
+    if (candidates.variantsOf(nameWithId).length > 0) return nameWithId;
     if (this.#takenProducts.has(nameKey(plainName))) return nameWithId;
     if (isSameName(currentName, plainName)) return plainName;
-    const variantsUnderPlainName = candidates.byProduct.get(nameKey(plainName)) ?? [];
+    const variantsUnderPlainName = candidates.variantsOf(plainName);
     const isTakenByOtherShopProduct = variantsUnderPlainName.some(
-      (item) => !ownVariants.includes(item) && sourceInSameSystem(item, identity, candidates) !== undefined,
+      (item) => !ownVariants.includes(item) && candidates.sourceInShopOf(item, identity) !== undefined,
     );
     return isTakenByOtherShopProduct ? nameWithId : plainName;
   }
 
   /** Records the edit that moves an existing variant to the product's new name. */
   #moveVariant({ row, identity, candidates }: ShopItemSearch, item: ItemRow, product: string): void {
-    // Renaming a product in the shop may change its handle, and the next import will search under the new handle. So
-    // the variant's source gets the row's handle, unless an item has the resulting source already.
-    const oldSource = sourceInSameSystem(item, identity, candidates);
-    const source = oldSource === undefined ? undefined : { ...oldSource, handle: identity.source.handle };
-    const storesSource = source !== undefined && findItemBySource(source, candidates) === undefined;
+    // Renaming a product in the shop may change its handle, and the next import will search under the new handle.
+    const oldSource = candidates.sourceInShopOf(item, identity);
+    const source = oldSource && movedToProductOf(oldSource, identity.source);
+    // If the handle has not changed, this item has that source already. No two items may have the same source either.
+    const storesSource = source !== undefined && candidates.withSource(source) === undefined;
     const renamingRow = { line: row.line, product };
     this.renamedVariants.set(item.id, { row: renamingRow, item, ...(storesSource && { source }) });
   }
@@ -98,7 +97,7 @@ export class ShopItemNamer {
   nameNewItem(search: ShopItemSearch, product: string | undefined): string {
     const { file, row, identity } = search;
     const name = this.#chooseItemName(search, product);
-    // If `row.name` has the code already, the user was warned when the row was read.
+    // Reading the file has already put a code into `row.name`, with a warning, if an earlier row has the same name.
     if (name !== identity.plainNames.name && name !== row.name)
       file.rowWarnings.add(
         row.line,
@@ -111,20 +110,25 @@ export class ShopItemNamer {
   #chooseItemName(search: ShopItemSearch, product: string | undefined): string {
     const { row, identity, candidates } = search;
     const isFree = (name: string): boolean =>
-      !candidates.items.withName(name) && !this.#addedNames.has(nameKey(name));
-    if (!needsCode(search, product) && isFree(identity.plainNames.name)) return identity.plainNames.name;
-    if (row.namesWithSkuOrId && isFree(row.namesWithSkuOrId.name)) return row.namesWithSkuOrId.name;
-    return identity.namesWithId.name;
+      !candidates.withName(name) && !this.#addedNames.has(nameKey(name));
+    const { plainNames, namesWithId } = identity;
+    if (mayHavePlainName(search, product) && isFree(plainNames.name)) return plainNames.name;
+    if (row.fallbackNames && isFree(row.fallbackNames.name)) return row.fallbackNames.name;
+    return namesWithId.name;
   }
 }
 
-/** Whether a new item needs a code even if its plain name is free. */
-function needsCode({ row, identity: { plainNames } }: ShopItemSearch, product: string | undefined): boolean {
+/** Whether a new item may have its plain name, if that name is free. `product` is the name chosen for its product. */
+function mayHavePlainName(
+  { row, identity: { plainNames } }: ShopItemSearch,
+  product: string | undefined,
+): boolean {
   // A market refuses a name that has only digits.
-  if (/^\d+$/.test(plainNames.name)) return true;
-  // A variant without a name of its own is named after its product, and only then has `namesWithSkuOrId.product`.
-  // Such a variant has a code if its product has one: `Mug (mug-2) - Large`.
-  if (product && row.namesWithSkuOrId?.product) return product !== plainNames.product;
-  // When the file was read, `row.name` got a code if an earlier row had the same name.
-  return !isSameName(row.name, plainNames.name);
+  if (/^\d+$/.test(plainNames.name)) return false;
+  // A variant may be named after its product. If the product is `Mug (mug-2)`, the variant must be
+  // `Mug (mug-2) - Large`, even if `Mug - Large` is free. The fallback names of such a variant include the product's.
+  const isNamedAfterProduct = Boolean(product && row.fallbackNames?.product);
+  if (isNamedAfterProduct) return product === plainNames.product;
+  // An earlier row of the file may have claimed the plain name. `row.name` then differs from it.
+  return isSameName(row.name, plainNames.name);
 }

@@ -3,7 +3,6 @@
  * its heading says. For example, a supplier's file may have its own codes under `SKU`, and ours under `Customer ref`.
  * The user is then asked whether to read that column as the sku.
  */
-import { setImmediate } from "node:timers/promises";
 import { exceedsNameLength } from "../../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
@@ -11,7 +10,7 @@ import { importLimits } from "../findings/limits.ts";
 import { columnRemedyAt } from "../interpret/columns/user-column-mapping.ts";
 import { isExport, quantityColumnIndexes, type TableHeader } from "../interpret/table-header.ts";
 import { detectTableLayout } from "../interpret/table-layout.ts";
-import { dataRecords, yieldPoint } from "../read/data-records.ts";
+import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import type { MarketLookup } from "./market-lookup.ts";
 
@@ -21,7 +20,7 @@ const columnsMax = 100;
 /** The indexes of the columns that may have skus: those that are unused, or are read only as name or description. */
 function searchableColumns(header: TableHeader): readonly number[] {
   const { columns: indexByField, headings } = header;
-  const textColumns = [indexByField.get("name"), indexByField.get("title")];
+  const textColumns = [indexByField.get("name"), indexByField.get("description")];
   const usedColumns = [...indexByField.values(), ...quantityColumnIndexes(header)];
   const variantColumns = detectTableLayout(header).variantColumnIndexes;
   return [...headings.keys()]
@@ -36,10 +35,11 @@ function searchableColumns(header: TableHeader): readonly number[] {
  * searched. It is `undefined` if the table has no column that names items. The table's first rows are then searched.
  */
 export async function skuColumnQuestion(
-  { bytes, encoding, header }: FoundTable<TableHeader>,
+  table: FoundTable<TableHeader>,
   unmatchedLines: ReadonlySet<number> | undefined,
   market: MarketLookup,
 ): Promise<Finding | undefined> {
+  const { header } = table;
   // No search is needed if all rows have matched, or in an export by Bazaar or a shop, whose column of skus is known.
   if (unmatchedLines?.size === 0 || isExport(header)) return undefined;
   const { headings } = header;
@@ -54,11 +54,7 @@ export async function skuColumnQuestion(
       column.count += rows.filter((row) => marketSkus.has(row[i])).length;
   };
   let rowsLeft = unmatchedLines?.size ?? importLimits.rowsSearchedForSkus;
-  for (const record of dataRecords(bytes, encoding, header)) {
-    if (record === yieldPoint) {
-      await setImmediate();
-      continue;
-    }
+  for await (const record of dataRecords(table)) {
     const hasMatchedItem = unmatchedLines !== undefined && !unmatchedLines.has(record.line);
     if (hasMatchedItem) continue;
     batch.push(columns.map(({ index }) => cellText(record.cells[index] ?? "")));

@@ -87,10 +87,10 @@ export const differInModelMark = (a: string, b: string): boolean =>
   splitIntoWords(a).length === splitIntoWords(b).length && joinedModelMarks(a) !== joinedModelMarks(b);
 
 /** Finds a differently spelt version of a title, never the title itself. */
-export type FindSimilarTitle = (title: string) => string | undefined;
+export type FindSimilarName = (title: string) => string | undefined;
 
 /** Indexes distinct titles, and yields to the event loop meanwhile. */
-export async function buildSpellingIndex(titles: Iterable<string>): Promise<FindSimilarTitle> {
+export async function buildSpellingIndex(titles: Iterable<string>): Promise<FindSimilarName> {
   const spellings: Spelling[] = [];
   for (const title of titles) {
     spellings.push(analyzeSpelling(title));

@@ -108,9 +108,9 @@ export class ChangeWriter {
       return this.#encode({ kind: "add-item", ...(source && { source }), item });
     }
     const { item, edit } = difference;
-    // `sources` is undefined if the market's rules are too old to store `PlannedChange.source`. Such rules also lack
-    // moves of stock (see `expressAsMove`), so the same test serves for both features.
-    const canMoveStock = this.#market.sources !== undefined;
+    // A *move* shifts units between locations (see `expressAsMove`). It came with the same version of the market's
+    // rules as the storing of sources.
+    const canMoveStock = this.#market.storesSources;
     return this.#encode({
       kind: "edit-item",
       item: { kind: "id", id: item.id },

@@ -10,7 +10,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import type { TitleCorrections } from "../match/corrected-titles.ts";
+import type { NameCorrections } from "../match/corrected-names.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
 import type { LinksChange } from "./link-comparison.ts";
 import type { StockOptions } from "./stock-comparison.ts";
@@ -37,9 +37,9 @@ export interface ComparisonContext extends StockOptions {
   readonly skipUnknown?: boolean;
   /**
    * The existing items that rows stand for although the file has corrected their names or options, keyed by the
-   * row's line number. An earlier pass over the file has found them. Here "title" means a name, as it does in shops.
+   * row's line number. An earlier pass over the file has found them.
    */
-  readonly titleCorrectedItems?: TitleCorrections["items"];
+  readonly correctedItems?: NameCorrections["items"];
 }
 
 /** Returns the part of the `ComparisonContext` that follows from the file's headings. */
@@ -58,7 +58,8 @@ export function contextFromHeadings(file: ItemFile, locations: ImportLocations) 
     quantityMeaningAt: (location: string) =>
       file.quantityMeaningAt(spellingsInFile.get(location) ?? location),
     listsAllLocations: shop?.listsAllLocations === true,
-    ...(shop && ({ shopExportKind: shop.listsOnlyStock ? "stock" : "products" } as const)),
+    ...(file.groupsRowsIntoProducts &&
+      ({ shopExportKind: shop?.listsOnlyStock ? "stock" : "products" } as const)),
   };
 }
 

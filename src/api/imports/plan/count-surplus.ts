@@ -9,7 +9,12 @@ import { type Finding, finding } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import type { ExportedItem } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
-import { countedExportAdvice, type StockChange, setStockParameter } from "./stock-comparison.ts";
+import {
+  countedExportAdvice,
+  deltasByLocation,
+  type StockChange,
+  setStockParameter,
+} from "./stock-comparison.ts";
 
 /**
  * Returns the question if `change` would leave such a surplus. For example, the market's `item` has 5 units at `north`,
@@ -26,11 +31,11 @@ export function countSurplusQuestion(
   isLocationKnownForFile: boolean,
 ): Finding | undefined {
   if (row.exported !== undefined) return exportSurplusQuestion(row, row.exported, item, change);
-  const countsOtherLocations = row.stocks !== undefined;
+  const countsOtherLocations = row.stocksElsewhere !== undefined;
   if (!lacksLocation(row) || countsOtherLocations || isLocationKnownForFile) return undefined;
   const elsewhere = onHand(item) - onHand(stockAt(item, defaultLocation));
   if (elsewhere <= 0) return undefined;
-  return finding.countSurplus`${{ item: item.name }} keeps ${{ elsewhere }} units at other locations than "default", besides the counted ${row.quantity}. Say where you counted, ${askForLocation("default")}.`;
+  return finding.countSurplus`${{ item: item.name }} keeps ${{ elsewhere }} units at other locations than "default", besides the counted ${row.quantityAtDefault}. Say where you counted, ${askForLocation("default")}.`;
 }
 
 /**
@@ -42,12 +47,12 @@ function exportSurplusQuestion(
   row: ItemFileRow,
   exported: ExportedItem,
   item: ItemRow,
-  { delta: deltaAtDefault = 0, stocks: deltasElsewhere = [] }: StockChange,
+  change: StockChange,
 ): Finding | undefined {
-  const deltas = [{ location: defaultLocation, delta: deltaAtDefault }, ...deltasElsewhere];
+  const deltas = deltasByLocation(change);
   for (const { location, quantity: unitsInCell } of rowQuantities(row)) {
     const stock = stockAt(item, location);
-    const delta = deltas.find((change) => change.location === location)?.delta ?? 0;
+    const delta = deltas.find((one) => one.location === location)?.delta ?? 0;
     const onHandAfter = onHand(stock) + delta;
     const availableAfter = stock.quantity + delta;
     // An unedited cell still holds the available units. In an edited one, the user may have counted the whole shelf.

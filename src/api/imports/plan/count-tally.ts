@@ -11,8 +11,13 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Answers } from "../findings/job.ts";
 import { quoteCellText } from "../findings/quote-cell-text.ts";
-import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
-import { lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
+import {
+  type ItemFileRow,
+  type LocationQuantity,
+  lacksLocation,
+  rowQuantities,
+  toRowStocks,
+} from "../interpret/columns/item-row.ts";
 import type { ItemDifference } from "./comparison.ts";
 import { noLinksChange } from "./link-comparison.ts";
 import { type CountedGroup, countedUnits, hasBin, repeatedCountQuestions } from "./repeated-counts.ts";
@@ -52,22 +57,14 @@ function findUncountedBin(rows: readonly ItemFileRow[]): ItemFileRow | undefined
   });
 }
 
-/**
- * Builds the one row that stands for all rows of an item. `totals` has the item's counted units by location. As in
- * every row, `quantity` is the number at the location `default`, and `stocks` has the numbers at the other locations.
- */
-function mergeRows(rows: CountedItem["rows"], totals: readonly ImportedLocationStock[]): ItemFileRow {
-  const atDefault = totals.find(({ location }) => location === defaultLocation);
-  const stocks = totals.filter((total) => total !== atDefault);
+/** Builds the one row that stands for all rows of an item. `totals` has the item's counted units by location. */
+function mergeRows(rows: CountedItem["rows"], totals: readonly LocationQuantity[]): ItemFileRow {
   const [{ line, sku }] = rows;
   return {
     line,
     ...(sku && { sku }),
-    ...(atDefault && {
-      quantity: atDefault.quantity,
-      ...(!rows.some(lacksLocation) && { isDefaultLocationNamed: true }),
-    }),
-    ...(stocks.length > 0 && { stocks }),
+    ...toRowStocks(totals),
+    ...(!rows.some(lacksLocation) && { isDefaultLocationNamed: true }),
     unitsDeductedByShop: rows.flatMap((row) => row.unitsDeductedByShop ?? []),
     locationsNotCarryingItem: rows.flatMap(({ locationsNotCarryingItem = [] }) => locationsNotCarryingItem),
   };
@@ -118,7 +115,11 @@ export class CountTally {
 
   #compare({ item, rows }: CountedItem, options: StockOptions): CountedChange | Finding | "ambiguous" {
     const rowWithoutLocation = rows.find(lacksLocation);
-    if (rowWithoutLocation && !this.#isLocationKnownForFile && rows.some(({ stocks }) => stocks))
+    if (
+      rowWithoutLocation &&
+      !this.#isLocationKnownForFile &&
+      rows.some(({ stocksElsewhere }) => stocksElsewhere)
+    )
       return finding.missingLocation`The row names no location, unlike other rows of ${{ item: item.name }}. Fill in its location, or empty its quantity if it is their total.`.at(
         rowWithoutLocation.line,
       );
@@ -141,7 +142,8 @@ export class CountTally {
       this.#ambiguousGroups.push({ itemAtLocation, rows: group });
       return [];
     });
-    if (totals.length < countsByLocation.size) return "ambiguous";
+    const hasAmbiguousLocation = totals.length < countsByLocation.size;
+    if (hasAmbiguousLocation) return "ambiguous";
     const row = mergeRows(rows, totals);
     // A counted number means the units on hand, including those reserved for buyers. Only a column with a heading such
     // as `Available` leaves the reserved units out.

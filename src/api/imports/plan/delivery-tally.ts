@@ -19,7 +19,6 @@ import {
   rowQuantities,
 } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { visitRecords } from "../read/data-records.ts";
 import type { PlannedChange } from "./change-writer.ts";
 import { noLinksChange } from "./link-comparison.ts";
 import { toStockChange } from "./stock-comparison.ts";
@@ -41,12 +40,11 @@ export const foldDeliveryName = (name: string): string =>
  */
 export async function repeatsDelivery(file: ItemFile, earlier: AddedDelivery): Promise<boolean> {
   const tally = new DeliveryTally(earlier.name, earlier);
-  let isReadable = true;
-  await visitRecords(file.rows(), (row) => {
-    if (row instanceof Finding) isReadable = false;
-    else if (!("isSkipped" in row)) tally.addListedRow(row);
-  });
-  return isReadable && !tally.differsFromEarlier;
+  for await (const row of file.rows) {
+    if (row instanceof Finding) return false;
+    if (!("isSkipped" in row)) tally.addListedRow(row);
+  }
+  return !tally.differsFromEarlier;
 }
 
 /**
@@ -112,7 +110,8 @@ export class DeliveryTally {
     const otherStockForSale = item.places?.find(
       ({ location, isAside }) => location !== defaultLocation && !isAside,
     );
-    const hasUnitsWithoutLocation = lacksLocation(row) && row.quantity !== 0 && !this.#isLocationKnownForFile;
+    const hasUnitsWithoutLocation =
+      lacksLocation(row) && row.quantityAtDefault !== 0 && !this.#isLocationKnownForFile;
     if (otherStockForSale && hasUnitsWithoutLocation)
       return finding.missingLocation`${{ item: item.name }} is stocked at ${{ location: otherStockForSale.location }}, and the row names no location. Say where its units arrived, ${askForLocation(otherStockForSale.location)}.`;
     const { line } = row;

@@ -14,11 +14,12 @@
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import type { FindingList } from "../findings/finding-list.ts";
-import { editsItemsAndSetsStock, type Job } from "../findings/job.ts";
+import { type Job, replacesStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { binsAdvice, type ImportLocations } from "../match/import-locations.ts";
+import type { ImportLocations } from "../match/import-locations.ts";
+import { binsAdvice } from "../match/row-locations.ts";
 import type { ExistingItemDifference } from "./comparison.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
 import { RenamedLocationDetector } from "./renamed-locations.ts";
@@ -43,7 +44,7 @@ export class DoubleCountDetector {
   /** Runs both checks on a row. `edit` is the change that the row makes to the existing `item`. */
   checkRow(row: ItemFileRow, { item, edit }: ExistingItemDifference): void {
     this.#renamedLocations.recordIfDoubtful(row, item, edit);
-    if (this.#job.kind !== "count") return;
+    if (!replacesStock(this.#job)) return;
     const question = countSurplusQuestion(row, item, edit, this.#isDefaultLocationIntended());
     if (question === undefined) return;
     // Questions beyond the limit are counted but never shown. To save memory, they all share one object.
@@ -72,9 +73,9 @@ export class DoubleCountDetector {
    * shelves. So this hint recommends that job to a user who has sent `setStock` instead, and is about to add `A3`.
    */
   #shelfHint(): Finding | undefined {
-    const usesSetStock = editsItemsAndSetsStock(this.#job);
-    // The locations in a shop's export are real locations.
-    const mayNameShelves = !this.#file.shop && this.#file.columns.has("location");
+    const usesSetStock = this.#job.kind === "edit-and-set-stock";
+    // The locations in a list of products, such as a shop's export, are real locations.
+    const mayNameShelves = !this.#file.groupsRowsIntoProducts && this.#file.columns.has("location");
     if (!usesSetStock || !mayNameShelves) return undefined;
     const added = this.#locations.added.find(({ name }) => this.doubtfulLocations.includes(name));
     if (!added) return undefined;

@@ -4,7 +4,7 @@
  */
 
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
+import { type Job, replacesStock } from "../findings/job.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import { isDeliveredHeading } from "../interpret/columns/delivery-columns.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
@@ -83,10 +83,10 @@ export function* fileWarnings(
   totals: PlanReport["totals"],
   problemCount: number,
 ): Iterable<Finding> {
-  yield* file.warnings;
+  yield* file.warnings();
   if (file.quantityMayBeYesNo) yield finding.stockMeaning`${describeYesNoColumn(file)}`;
   // This warning is given only if no row has an error, because a refused row may have had a quantity.
-  if (job.kind === "count" && !survey.hasQuantities && problemCount === 0)
+  if (replacesStock(job) && !survey.hasQuantities && problemCount === 0)
     yield finding.stockMeaning`No stock is replaced, because no row has a quantity.`;
   if (survey.hasRowsOfOtherMarket && totals.changed > 0)
     yield finding.foreignExport`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;

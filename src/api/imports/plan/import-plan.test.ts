@@ -6,8 +6,9 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { formatExportedCell } from "../interpret/columns/exported-item.ts";
-import { openItemFile } from "../interpret/item-file.ts";
+import { openItemFile } from "../interpret/open-item-file.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
+import { lookupWithoutSources } from "../match/market-lookup.test-support.ts";
 import { ImportPlan } from "./import-plan.ts";
 
 const items = ["A", "B"].map(
@@ -29,7 +30,11 @@ async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
   assert.ok(!(file instanceof Finding));
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax };
-  const made = new ImportPlan(file, options, { items: async () => [...items] });
+  const made = new ImportPlan(
+    file,
+    options,
+    lookupWithoutSources(async () => [...items]),
+  );
   await made.compare();
   return made;
 }

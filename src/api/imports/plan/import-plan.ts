@@ -18,16 +18,16 @@ import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
-import { editsItemsAndSetsStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { type CandidateItems, lookUpCandidates } from "../match/candidate-items.ts";
-import { TitleCorrectionDetector, type TitleCorrections } from "../match/corrected-titles.ts";
+import type { CandidateItems } from "../match/candidate-items.ts";
+import { lookUpCandidates } from "../match/candidate-lookup.ts";
+import { NameCorrectionDetector, type NameCorrections } from "../match/corrected-names.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import { itemConflictQuestion } from "../match/item-conflicts.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
-import { yieldPoint } from "../read/data-records.ts";
+import { resolveRowLocations } from "../match/row-locations.ts";
 import { ChangeWriter, type PlannedChange } from "./change-writer.ts";
 import { type ComparisonContext, contextFromHeadings, skippedRow } from "./comparison.ts";
 import { CountTally, hasCount } from "./count-tally.ts";
@@ -44,7 +44,7 @@ import { RowComparer } from "./row-comparer.ts";
 export interface PlanOptions
   extends Pick<
     ComparisonContext,
-    "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "requiresLocation" | "titleCorrectedItems"
+    "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "requiresLocation" | "correctedItems"
   > {
   /** The maximum number of items in the market. */
   readonly itemsMax: number;
@@ -93,7 +93,7 @@ export class ImportPlan extends PlanReport {
       rowQuestions: this.#comparer.rowQuestions,
       seenItems: new SeenItems(file),
       doubleCounts: new DoubleCountDetector(file, options.job, locations),
-      correctedTitles: new TitleCorrectionDetector(file.shop?.hasNoIds === true, options.similar),
+      correctedNames: new NameCorrectionDetector(file.shop?.hasNoIds === true, options.similar),
     };
   }
 
@@ -120,11 +120,8 @@ export class ImportPlan extends PlanReport {
     const { itemsMax } = this.#context;
     const batch: ItemFileRow[] = [];
     let rowsRead = 0;
-    for (const row of this.#state.file.rows()) {
-      rowsRead++;
-      // The reader emits `yieldPoint` between rows when the event loop should get a turn.
-      if (rowsRead % importLimits.rowsPerBatch === 0 || row === yieldPoint) await setImmediate();
-      if (row === yieldPoint) continue;
+    for await (const row of this.#state.file.rows) {
+      if (++rowsRead % importLimits.rowsPerBatch === 0) await setImmediate();
       if (row instanceof Finding) this.findings.add(row);
       else if ("isSkipped" in row) this.totals.skipped++;
       else this.#queueOrSkip(row, batch);
@@ -139,7 +136,7 @@ export class ImportPlan extends PlanReport {
     }
     await this.#compareBatch(batch);
     // A row of a shop's export is deferred if its item depends on how the other rows match. Its turn comes now.
-    const deferred = [...this.#comparer.sourceMatcher.takeDeferred()];
+    const deferred = [...this.#comparer.shopRowMatcher.takeDeferred()];
     while (deferred.length > 0) await this.#compareBatch(deferred.splice(0, importLimits.rowsPerBatch));
     return true;
   }
@@ -148,8 +145,8 @@ export class ImportPlan extends PlanReport {
     const { tally } = this.#state;
     // The tally sees even the skipped rows, so that a later import can recognize the same delivery by its rows.
     if (tally instanceof DeliveryTally) tally.addListedRow(row);
-    // A row with an unreadable cell (`invalid`) may only seem to have no units, so it is not skipped.
-    const isWithoutUnits = tally !== undefined && !tally.needsMatching(row) && !row.invalid;
+    // A row with an unreadable cell may only seem to have no units, so it is not skipped.
+    const isWithoutUnits = tally !== undefined && !tally.needsMatching(row) && !row.unreadableCell;
     if (isWithoutUnits) recordComparison(this.#state, row, skippedWithoutUnits);
     else if (!this.#isRepeatedDelivery) batch.push(row);
   }
@@ -157,8 +154,7 @@ export class ImportPlan extends PlanReport {
   async #compareBatch(batch: readonly ItemFileRow[]): Promise<void> {
     const { file, locations, findings } = this.#state;
     const rows = batch.flatMap((row) => {
-      // `resolveRow` replaces the row's location names with the market's spelling of them.
-      const resolved = locations.resolveRow(row, file, editsItemsAndSetsStock(this.#context.job));
+      const resolved = resolveRowLocations(row, { locations, file, job: this.#context.job });
       if (resolved instanceof Finding) findings.add(resolved.at(row.line));
       return resolved instanceof Finding ? [] : resolved;
     });
@@ -166,7 +162,9 @@ export class ImportPlan extends PlanReport {
     if (rows.length === 0) return await this.writer.write([]);
     // The candidates are the market's items that these rows may refer to.
     const candidates = await lookUpCandidates(rows, this.#marketLookup);
-    this.#batchSize = nextBatchSize(candidates);
+    // One row may make its batch fetch all variants of a product. Batches therefore grow to the size of the largest
+    // product, so that a large product is not fetched again for many small batches.
+    this.#batchSize = Math.max(importLimits.rowsPerBatch, candidates.largestProductSize());
     const changes: PlannedChange[] = [];
     for (const [i, row] of rows.entries()) {
       // A row with option columns, such as `Size`, is slow: it may be compared with every variant of its product.
@@ -188,7 +186,8 @@ export class ImportPlan extends PlanReport {
     survey.hasQuantities ||= hasCount(row);
     // A row has `exported` if Bazaar itself has exported it.
     if (row.exported && !row.exported.isFrom(marketId)) survey.hasRowsOfOtherMarket = true;
-    findings.add(scientificNotationSkuWarning(row, candidates.items)?.at(row.line));
+    findings.add(scientificNotationSkuWarning(row, candidates)?.at(row.line));
+    // An export in which the user has renamed a location's heading is refused before the row is matched.
     const match = renamedHeadingProblem(row, locations, marketId) ?? this.#comparer.compare(row, candidates);
     if (match instanceof Finding) {
       findings.add(match.at(row.line));
@@ -203,7 +202,7 @@ export class ImportPlan extends PlanReport {
   async #finishPlan(): Promise<void> {
     const { findings, tally, doubleCounts } = this.#state;
     // A product's new name also applies to its variants that the file does not list.
-    for (const { row, item, source } of this.#comparer.sourceMatcher.editsOfOmittedVariants()) {
+    for (const { row, item, source } of this.#comparer.shopRowMatcher.editsOfOmittedVariants()) {
       const compared = compareWithMatch(row, item, this.#context);
       this.writer.writeAtEnd(recordComparison(this.#state, row, compared, source));
     }
@@ -218,13 +217,13 @@ export class ImportPlan extends PlanReport {
   }
 
   async #askAboutMatches(): Promise<void> {
-    const { findings, seenItems, correctedTitles, rowQuestions } = this.#state;
+    const { findings, seenItems, correctedNames, rowQuestions } = this.#state;
     const isInFile = (id: number): boolean => seenItems.has(id as ItemId);
     // Does a new row duplicate an existing item?
     for (const question of this.#comparer.duplicateQuestions(isInFile)) findings.add(question);
-    // Is the new row `Mug` the existing item `Mgu`, with its name ("title") corrected?
+    // Is the new row `Mug` the existing item `Mgu`, with its name corrected?
     if (findings.problemCount === 0)
-      findings.addUrgent(await correctedTitles.check(isInFile, this.#marketLookup));
+      findings.addUrgent(await correctedNames.check(isInFile, this.#marketLookup));
     // Which item is meant by a row with one item's sku and another item's name?
     findings.add(itemConflictQuestion(this.#comparer.itemConflicts));
     // Is a row right although it contradicts its item, for example in the unit of measure?
@@ -282,9 +281,9 @@ export class ImportPlan extends PlanReport {
    * Set if rows that seemed new are existing items with a corrected name, as from `Mgu` to `Mug`. The caller must then
    * plan the file again, with these corrections.
    */
-  get corrections(): TitleCorrections | undefined {
-    const { corrections } = this.#state.correctedTitles;
-    return corrections.titles.size + corrections.items.size > 0 ? corrections : undefined;
+  get corrections(): NameCorrections | undefined {
+    const { corrections } = this.#state.correctedNames;
+    return corrections.names.size + corrections.items.size > 0 ? corrections : undefined;
   }
 
   /**
@@ -295,15 +294,4 @@ export class ImportPlan extends PlanReport {
     const { tally } = this.#state;
     return tally instanceof DeliveryTally && tally.earlier !== undefined;
   }
-}
-
-/**
- * Returns the number of rows for the next batch. One row may make its batch fetch all variants of a product. Batches
- * grow to the size of the largest product just fetched, so that a large product is not fetched for many small batches.
- */
-function nextBatchSize({ byProduct }: CandidateItems): number {
-  let rows: number = importLimits.rowsPerBatch;
-  // The key "" has the items that belong to no product.
-  for (const [product, variants] of byProduct) if (product !== "") rows = Math.max(rows, variants.length);
-  return rows;
 }

@@ -6,7 +6,7 @@ import { Finding } from "../findings/finding.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
-import { CandidateItemIndex } from "../match/candidate-items.ts";
+import { CandidateItems } from "../match/candidate-items.ts";
 import type { RowComparison } from "./comparison.ts";
 import { findItemAndCompare } from "./item-comparison.ts";
 
@@ -21,7 +21,16 @@ function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
   const { name, sku = "", title = "", priceMinor, quantity } = cheese;
   const exported = parseExportedCell(formatExportedCell(cheese, "here"));
   assert.ok(exported);
-  return { line: 2, name, sku, title, priceMinor, quantity, exported, ...edits };
+  return {
+    line: 2,
+    name,
+    sku,
+    description: title,
+    priceMinor,
+    quantityAtDefault: quantity,
+    exported,
+    ...edits,
+  };
 }
 
 function compareWithMarket(
@@ -30,8 +39,8 @@ function compareWithMarket(
   market = "here",
   setStock = false,
 ): RowComparison {
-  const columns = new Set(["name", "sku", "title"]);
-  return findItemAndCompare(row, new CandidateItemIndex([{ ...cheese, ...now }, bread]), {
+  const columns = new Set(["name", "sku", "description"]);
+  return findItemAndCompare(row, new CandidateItems([{ ...cheese, ...now }, bread]), {
     job: testJob(setStock ? "count" : "edit"),
     market,
     maxStock: 100,
@@ -49,7 +58,9 @@ test("importing an exported row changes only the cells that the user edited, wha
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 400 }), since)), {
     priceMinor: 400,
   });
-  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ quantity: 15 }), since)), { delta: 5 });
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 15 }), since)), {
+    delta: 5,
+  });
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ name: "Bergkäse" }))), {
     texts: { name: "Bergkäse" },
   });
@@ -68,10 +79,17 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
   const { name, priceMinor, quantity } = item;
   const sent = { retired: "yes", maxPerOrder: "5", availableFrom: "2027-03-01T09:00:00.000Z", unit: "kg" };
   const edited = (changes: object): unknown => {
-    const row = { line: 2, name, priceMinor, quantity, exported, terms: { ...sent, ...changes } };
+    const row = {
+      line: 2,
+      name,
+      priceMinor,
+      quantityAtDefault: quantity,
+      exported,
+      terms: { ...sent, ...changes },
+    };
     const columns = new Set(["name", ...Object.keys(sent)]);
     return editOrProblem(
-      findItemAndCompare(row, new CandidateItemIndex([item]), {
+      findItemAndCompare(row, new CandidateItems([item]), {
         job: testJob(),
         market: "here",
         maxStock: 100,
@@ -115,13 +133,13 @@ test("an import refuses a row whose `availableFrom` is after its `availableUntil
 });
 
 test("importing an edited spreadsheet row a second time does not change the item again", () => {
-  const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15 });
+  const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantityAtDefault: 15 });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
   assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
 });
 
 test("a quantity edited in an exported file is not imported if the item's stock has been adjusted since the export", () => {
-  const row = exportedRow({ quantity: 15 });
+  const row = exportedRow({ quantityAtDefault: 15 });
   assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
   assert.match(
     String(editOrProblem(compareWithMarket(row, { quantity: 30, supplied: 32 }))),
@@ -132,7 +150,12 @@ test("a quantity edited in an exported file is not imported if the item's stock 
 test("an import with `setStock` sets the available stock to the file's quantity minus the units on hold", () => {
   const counted = (quantity: number): unknown =>
     editOrProblem(
-      compareWithMarket({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true),
+      compareWithMarket(
+        { line: 2, name: "Käse", quantityAtDefault: quantity },
+        { quantity: 9, held: 3 },
+        "here",
+        true,
+      ),
     );
   assert.deepEqual(counted(10), { delta: -2 });
   assert.deepEqual(counted(12), {});
@@ -144,7 +167,7 @@ test("an import with `setStock` sets the available stock to the file's quantity 
 });
 
 test("leading zeros that a spreadsheet dropped from a sku or title do not count as an edit", () => {
-  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ sku: "423", title: "7" }))), {});
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ sku: "423", description: "7" }))), {});
 });
 
 test("an import refuses a price that is exactly 100 times or 1/100 of the old one, because cents and whole amounts were probably mixed up", () => {
@@ -178,7 +201,9 @@ test("an import does not mistake a spreadsheet's automatic conversion of text to
     const item = { ...cheese, [field]: was };
     const exported = parseExportedCell(formatExportedCell(item, "here"));
     assert.ok(exported);
-    return editOrProblem(compareWithMarket(exportedRow({ exported, [field]: is }), item));
+    return editOrProblem(
+      compareWithMarket(exportedRow({ exported, [field === "title" ? "description" : field]: is }), item),
+    );
   };
   for (const [field, was, is] of spreadsheetConversions) assert.deepEqual(edit(field, was, is), {}, is);
   for (const date of ["12. Okt", "12-Oct", "Oct 12", "12. Mrz", "12.10.2026"])
@@ -194,7 +219,7 @@ test("a file that is not a Bazaar export can give an item a sku, but cannot repl
     /has the sku "B", not "SUP-77"/,
   );
   const { sku: _, ...without } = bread;
-  const found = new CandidateItemIndex([without]);
+  const found = new CandidateItems([without]);
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
   assert.deepEqual(
     editOrProblem(findItemAndCompare({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)),
@@ -211,22 +236,27 @@ test("an edited row is refused if it takes another item's name or sku, or remove
   );
   assert.match(String(editOrProblem(compareWithMarket(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
   assert.match(
-    String(editOrProblem(compareWithMarket(exportedRow({ title: undefined } as never)))),
+    String(editOrProblem(compareWithMarket(exportedRow({ description: undefined } as never)))),
     /cannot be removed/,
   );
 });
 
 test("importing an edited export is refused if an item's stock would become negative or exceed the maximum", () => {
-  assert.match(String(editOrProblem(compareWithMarket(exportedRow({ quantity: 101 })))), /100 at most/);
   assert.match(
-    String(editOrProblem(compareWithMarket(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
+    String(editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 101 })))),
+    /100 at most/,
+  );
+  assert.match(
+    String(
+      editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 1 }), { quantity: 3, volume: 9 })),
+    ),
     /free stock of "Käse" is 3, so 9 cannot be removed/,
   );
 });
 
 test("importing another market's export updates an existing item's price, but not its stock", () => {
   assert.deepEqual(
-    editOrProblem(compareWithMarket(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")),
+    editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 15, priceMinor: 1 }), {}, "elsewhere")),
     {
       priceMinor: 1,
     },

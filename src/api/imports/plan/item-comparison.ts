@@ -15,7 +15,7 @@ import type { ExportedItem } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import type { CandidateItemIndex } from "../match/candidate-items.ts";
+import type { CandidateItems } from "../match/candidate-items.ts";
 import { isSameName, productIdAsSkuQuestion } from "../match/item-likeness.ts";
 import type { ComparisonContext, ItemEdit, RowComparison } from "./comparison.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
@@ -30,7 +30,7 @@ import { changedPrice, changedTexts, isSameText } from "./texts-and-price.ts";
  */
 export function findItemAndCompare(
   row: ItemFileRow,
-  candidates: CandidateItemIndex,
+  candidates: CandidateItems,
   context: ComparisonContext,
 ): RowComparison {
   const { sku, exported } = row;
@@ -72,7 +72,7 @@ export function compareWithMatch(
 function findByName(
   { name, sku = "", exported }: ItemFileRow,
   bySku: ItemRow | undefined,
-  candidates: CandidateItemIndex,
+  candidates: CandidateItems,
 ): ItemRow | undefined {
   if (name === undefined) return undefined;
   // An earlier import may have appended the sku to the name, as in `Mug (M-2)`. A row with the name `Mug` and the sku

@@ -20,7 +20,7 @@ import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { byInterface } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
-import { findColumnByName } from "../interpret/columns/heading-meaning.ts";
+import { findFieldByName } from "../interpret/columns/heading-meaning.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
 import { changedTerms, saleDatesProblem } from "./item-terms.ts";
@@ -135,7 +135,7 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | Findi
   const terms: Partial<Record<TermName, string>> = {};
   for (const { name, value } of pairs) {
     // A term is written like the heading of its column: `max per customer` stands for `maxPerCustomer`.
-    const term = productTermNames.find((termName) => termName === findColumnByName(name));
+    const term = productTermNames.find((termName) => termName === findFieldByName(name));
     if (term === undefined || (termKindOf(term) === "count" && !/^\d+$/.test(value)))
       return finding.invalidLink`${{ value: `${name}=${value}` }} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[term] = value;

@@ -10,13 +10,14 @@
  * - `links` has the changes to the product of which the item is a variant, and to a bundle's components (`uses`).
  */
 
-import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
+import { onHand, stockAt } from "../../../market/items/item-stock.ts";
 import type { TermName } from "../../../market/items/term-declarations.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { TextField } from "../interpret/columns/exported-item.ts";
 import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
 import type { ItemDifference } from "./comparison.ts";
 import type { LinksChange } from "./link-comparison.ts";
+import { deltasByLocation } from "./stock-comparison.ts";
 
 export interface ListedChange {
   /** The row's line number in the file. */
@@ -101,8 +102,7 @@ export class ChangePreview {
       this.#countAndKeepIfLarge({ line, name: item.name, field, ...locationField, before, after });
     };
     if (edit.priceMinor !== undefined) addValue("priceMinor", item.priceMinor, edit.priceMinor);
-    const stockChanges = [{ location: defaultLocation, delta: edit.delta }, ...(edit.stocks ?? [])];
-    for (const { location, delta } of stockChanges) {
+    for (const { location, delta } of deltasByLocation(edit)) {
       const before = onHand(stockAt(item, location));
       if (delta) addValue("onHand", before, before + delta, { location });
     }

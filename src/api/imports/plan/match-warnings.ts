@@ -4,7 +4,7 @@ import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
-import type { CandidateItemIndex } from "../match/candidate-items.ts";
+import type { CandidateItems } from "../match/candidate-items.ts";
 import type { ExistingItemDifference } from "./comparison.ts";
 
 /**
@@ -13,7 +13,7 @@ import type { ExistingItemDifference } from "./comparison.ts";
  */
 export function scientificNotationSkuWarning(
   { sku = "" }: ItemFileRow,
-  candidates: CandidateItemIndex,
+  candidates: CandidateItems,
 ): Finding | undefined {
   const [item] = scientificNotationCodes(sku).flatMap((code) => candidates.withSku(code) ?? []);
   if (item === undefined) return undefined;

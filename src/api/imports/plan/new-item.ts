@@ -12,6 +12,7 @@
 
 import { isCorruptedCode } from "../cells/spoiled-codes.ts";
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { addsToStock, changesOnlyStock } from "../findings/job.ts";
 import { skipUnknown as skipUnknownRemedy } from "../findings/remedies.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
@@ -49,11 +50,9 @@ function stockOnlyProblem(
   { name, sku }: ItemFileRow,
   { job, shopExportKind }: ComparisonContext,
 ): Finding | undefined {
-  // A count is explicit if the request says `job=count`. The other kind of count, `setStock`, may add items.
-  const isExplicitCount = job.kind === "count" && job.isKindExplicit;
-  if (job.kind === "receive" || isExplicitCount) {
+  if (changesOnlyStock(job)) {
     const item = sku === undefined ? { name: name ?? "" } : phrase`with the sku ${{ sku }}`;
-    return finding.unknownItem`There is no item ${item}, and a ${isExplicitCount ? "count" : "delivery"} adds no items. Correct the row, or first add the item with a stock of 0. ${skipAdvice}`;
+    return finding.unknownItem`There is no item ${item}, and a ${addsToStock(job) ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0. ${skipAdvice}`;
   }
   if (shopExportKind !== "stock") return undefined;
   const item = name === undefined ? phrase`with the sku ${{ sku: sku ?? "" }}` : { name };
@@ -73,7 +72,14 @@ function defineItem(
   priceMinor: number,
   context: ComparisonContext,
 ): RowComparison {
-  const { sku, title, topic, quantity = 0, stocks } = row;
+  // The market calls the description `title`, and the category `topic`.
+  const {
+    sku,
+    description: title,
+    category: topic,
+    quantityAtDefault: quantity = 0,
+    stocksElsewhere: stocks,
+  } = row;
   const problem =
     textFieldProblem("name", name) ??
     textFieldProblem("title", title) ??

@@ -19,12 +19,6 @@ import type { LineQuantities, PickedParts } from "../../../market/tables/order-e
 import { foldName } from "../../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { ParcelRow } from "../interpret/parcels/parcel-file.ts";
-import {
-  compareWithRecordedParcels,
-  hasOtherParcelFrom,
-  mayBeReprint,
-  wasReplaced,
-} from "../match/parcels/parcel-checks.ts";
 import { partsOfRow } from "../match/parcels/parts-of-row.ts";
 import {
   currentPickList,
@@ -32,6 +26,9 @@ import {
   partsFromPickList,
   takeFromPickList,
 } from "../match/parcels/pick-list.ts";
+import { compareWithRecordedParcels, hasOtherParcelFrom } from "../match/parcels/recorded-parcels.ts";
+import { wasReplaced } from "../match/parcels/replaced-parcel.ts";
+import { mayBeReprint } from "../match/parcels/reprinted-label.ts";
 import { agreesWithStatedQuantity } from "../match/parcels/stated-quantity.ts";
 import type { FulfillCommand, ImportedParcel } from "./parcel-command.ts";
 
@@ -160,7 +157,8 @@ function repetitionProblem(
   if (doubtful !== undefined)
     return finding.parcelConflict`The pick list does not have these units at ${{ doubtful }}, and the order has a parcel that may be this one. Correct that parcel on the order's page, or record this one there.`;
   // When a label is reprinted, the table often marks the original label as voided. So voided texts are compared too.
-  if (mayBeReprint(state, rows, tableTextsIncludingVoided, parts, exceededLocations.length > 0))
+  const exceedsPickList = exceededLocations.length > 0;
+  if (mayBeReprint({ state, rows, tableTexts: tableTextsIncludingVoided, parts, exceedsPickList }))
     return finding.parcelConflict`This may be a reprinted label of a parcel that has left, and would ship another location's units. If so, choose “Edit tracking” on the order's page. If it is a further parcel, write the location that the pick list has for it in the column "location", or choose “Mark as fulfilled” on the order's page.`;
   return undefined;
 }

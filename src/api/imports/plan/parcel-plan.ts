@@ -10,9 +10,10 @@ import { position } from "../../../lib/units.ts";
 import { eventsOfKind, type OrderEvent } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import { hasParcelWithOtherText, matchingUntrackedParcels } from "../match/parcels/parcel-checks.ts";
 import type { ListedParts } from "../match/parcels/pick-list.ts";
+import { hasParcelWithOtherText } from "../match/parcels/recorded-parcels.ts";
 import { agreesWithStatedQuantity } from "../match/parcels/stated-quantity.ts";
+import { matchingUntrackedParcels } from "../match/parcels/untracked-parcels.ts";
 import { commandFromRows, type FulfillCommand, type ImportedParcel } from "./parcel-command.ts";
 import { followPickList } from "./parcel-picking.ts";
 

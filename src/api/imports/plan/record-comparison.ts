@@ -20,7 +20,7 @@ import { Finding, finding } from "../findings/finding.ts";
 import type { FindingList } from "../findings/finding-list.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import type { TitleCorrectionDetector } from "../match/corrected-titles.ts";
+import type { NameCorrectionDetector } from "../match/corrected-names.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
 import type { RowQuestions } from "../match/row-questions.ts";
 import type { PlannedChange } from "./change-writer.ts";
@@ -51,9 +51,10 @@ export interface PlanState {
   readonly rowQuestions: RowQuestions;
   /** Detects a row that repeats an earlier row. */
   readonly seenItems: SeenItems;
+  /** Detects units that the file puts at another location than the market does, so that they would count twice. */
   readonly doubleCounts: DoubleCountDetector;
   /** Detects a new row that may be an existing item whose name was corrected. */
-  readonly correctedTitles: TitleCorrectionDetector;
+  readonly correctedNames: NameCorrectionDetector;
 }
 
 const skippedWithoutCount = finding.skippedRow`The row is skipped, because it has no count.`;
@@ -70,7 +71,7 @@ export function recordComparison(
   source?: ItemSource,
 ): PlannedChange | undefined {
   const { file, tally, findings, report } = plan;
-  const { line, invalid: unreadableCell } = row;
+  const { line, unreadableCell } = row;
   if (matchesNoItem(compared)) report.addUnmatchedLine(line);
 
   // A defect of the row itself is reported in place of the comparison.
@@ -89,6 +90,7 @@ export function recordComparison(
     findings.add(compared.at(line));
     return undefined;
   }
+  // A shared warning reads the same for many rows, so `rowWarnings` lists it only once.
   if ("sharedWarning" in compared) file.rowWarnings.add(line, compared.sharedWarning);
   if (compared.kind === "skipped-unknown") report.addSkippedUnknown(row);
   else if (compared.kind === "skipped") report.totals.skipped++;
@@ -173,13 +175,13 @@ function recordNewItem(
 ): void {
   if (!item.hasNoStock && rowQuantities(row).length === 0) plan.survey.newWithoutQuantity++;
   const { name: product, options = [] } = links.product ?? {};
-  plan.correctedTitles.recordNewRow({ ...row, name: item.name, ...(product && { product, options }) });
+  plan.correctedNames.recordNewRow({ ...row, name: item.name, ...(product && { product, options }) });
 }
 
 function recordExistingItem(plan: PlanState, row: ItemFileRow, difference: ExistingItemDifference): void {
   const { file } = plan;
   const { item, edit } = difference;
-  plan.correctedTitles.recordMatchedRow(row, item);
+  plan.correctedNames.recordMatchedRow(row, item);
   plan.doubleCounts.checkRow(row, difference);
   const columnsWarning = ignoredOptionColumnsWarning(row, difference, file.possibleOptions);
   if (columnsWarning !== undefined) file.rowWarnings.add(row.line, columnsWarning);

@@ -16,7 +16,7 @@ import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { FindingList } from "../findings/finding-list.ts";
-import { isStockJob } from "../findings/job.ts";
+import { isReceiveOrCount } from "../findings/job.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { CandidateItems } from "../match/candidate-items.ts";
@@ -24,7 +24,7 @@ import type { ItemConflict } from "../match/item-conflicts.ts";
 import { describeItemConflict, findItemConflict, matchByLabels } from "../match/item-conflicts.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
 import { RowQuestions } from "../match/row-questions.ts";
-import { SourceMatcher } from "../match/source-matcher.ts";
+import { ShopRowMatcher } from "../match/shop-row-matcher.ts";
 import { TableMatcher } from "../match/table-matcher.ts";
 import { type ComparisonContext, kindOf, type RowComparison, skippedRow } from "./comparison.ts";
 import { compareWithMatch, findItemAndCompare } from "./item-comparison.ts";
@@ -39,7 +39,7 @@ interface ComparedRow {
 type RowOutcome = ComparedRow | Finding | "set-aside";
 
 export class RowComparer {
-  readonly sourceMatcher: SourceMatcher;
+  readonly shopRowMatcher: ShopRowMatcher;
   readonly rowQuestions: RowQuestions;
   /** The rows whose cells disagree about the item, such as a row with one item's sku and another item's name. */
   readonly itemConflicts: ItemConflict[] = [];
@@ -55,8 +55,8 @@ export class RowComparer {
     this.#file = file;
     this.#context = context;
     this.#findings = findings;
-    this.#marketKeepsSources = market.sources !== undefined;
-    this.sourceMatcher = new SourceMatcher(file);
+    this.#marketKeepsSources = market.storesSources;
+    this.shopRowMatcher = new ShopRowMatcher(file);
     this.rowQuestions = new RowQuestions(context.job);
   }
 
@@ -75,7 +75,7 @@ export class RowComparer {
     );
   }
 
-  #bySkuAndName(row: ItemFileRow, { items }: CandidateItems): ComparedRow {
+  #bySkuAndName(row: ItemFileRow, items: CandidateItems): ComparedRow {
     const earlierNames = namesFromEarlierImport(row, items);
     const compared = findItemAndCompare({ ...row, ...earlierNames }, items, this.#context);
     // If rows with different skus are called `Mug`, each has had its sku appended, as in `Mug (M-2)`. Such a row does
@@ -92,10 +92,10 @@ export class RowComparer {
     if (row.optionColumnsIdentity === undefined) return undefined;
     const match = this.#tableMatcher.match(row, row.optionColumnsIdentity, candidates);
     if (match instanceof Finding) return match;
-    const isProductRow = match === undefined;
-    if (isProductRow) return { compared: skippedRow("it is a product, whose variants are the items") };
+    if (match === "product row")
+      return { compared: skippedRow("it is a product, whose variants are the items") };
     const { source, note: warning, possibleDuplicates = [] } = match;
-    const compared = findItemAndCompare(match.row, candidates.items, this.#context);
+    const compared = findItemAndCompare(match.row, candidates, this.#context);
     const kind = kindOf(compared);
     if (kind === "added") for (const item of possibleDuplicates) this.#suspectDuplicate(row.line, item);
     if (warning && (kind === "added" || kind === "changed")) this.#file.rowWarnings.add(row.line, warning);
@@ -105,18 +105,17 @@ export class RowComparer {
   /** Applies to a shop's export, such as Shopify's. */
   #byShopIdentity(row: ItemFileRow, candidates: CandidateItems): RowOutcome | undefined {
     if (row.shopExportIdentity === undefined || !this.#marketKeepsSources) return undefined;
-    const match = this.sourceMatcher.match(row, row.shopExportIdentity, candidates);
-    const isDeferred = match === undefined;
-    if (isDeferred) return "set-aside";
+    const match = this.shopRowMatcher.match(row, row.shopExportIdentity, candidates);
+    if (match === "deferred") return "set-aside";
     if (match instanceof Finding) return match;
     // A row without an item is new, unless it only corrects an item's name (see `#byCorrectedName`).
-    const item = match.item ?? this.#context.titleCorrectedItems?.get(row.line)?.item;
+    const item = match.item ?? this.#context.correctedItems?.get(row.line)?.item;
     return { compared: compareWithMatch(match.row, item, this.#context), source: match.source };
   }
 
   /** Applies if an earlier pass over the file has found that the row corrects an item's name, as `Mgu` to `Mug`. */
   #byCorrectedName(row: ItemFileRow): ComparedRow | undefined {
-    const correction = this.#context.titleCorrectedItems?.get(row.line);
+    const correction = this.#context.correctedItems?.get(row.line);
     if (correction === undefined) return undefined;
     const rowWithItemOptions = correction.options ? { ...row, options: correction.options } : row;
     return { compared: compareWithMatch(rowWithItemOptions, correction.item, this.#context) };
@@ -129,17 +128,17 @@ export class RowComparer {
   #byOptionsInsteadOfSku(row: ItemFileRow, candidates: CandidateItems): ComparedRow | undefined {
     const item = this.rowQuestions.chooseVariantOrAsk(row, candidates);
     if (item === undefined) return undefined;
-    if (isStockJob(this.#context.job)) return this.#matchWithoutValues(row, item);
+    if (isReceiveOrCount(this.#context.job)) return this.#matchWithoutValues(row, item);
     // The sku belongs to another variant, so the cells that identify the row must not be written to this one.
     const { sku: _sku, product: _product, options: _options, ...values } = row;
     return { compared: compareWithMatch(values, item, this.#context) };
   }
 
   /** Checks every cell that may name an item. A row with one item's sku and another item's name has a *conflict*. */
-  #byAllCells(row: ItemFileRow, { items }: CandidateItems): RowOutcome | undefined {
+  #byAllCells(row: ItemFileRow, items: CandidateItems): RowOutcome | undefined {
     const { job } = this.#context;
     // A request without the parameter `job` cannot answer questions, so it only gets a warning.
-    if (!job.isKindExplicit) {
+    if (!job.canAnswer) {
       const conflict = findItemConflict(row, items);
       if (conflict) {
         const warning = finding.itemConflict`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`;
@@ -148,8 +147,9 @@ export class RowComparer {
       return undefined;
     }
     // Of the other requests, only deliveries and stock counts are checked. Their user chooses the column that decides.
-    if (!isStockJob(job)) return undefined;
+    if (!isReceiveOrCount(job)) return undefined;
     const decidingHeading = job.answers.get("item");
+    // A row's *labels* are those cells. They also match a row that has a sku in its cell for the name.
     const match = matchByLabels(row, items, decidingHeading);
     if (match === undefined) return undefined;
     const isOpenConflict = "items" in match;
@@ -177,12 +177,12 @@ export class RowComparer {
 }
 
 /** An earlier import may have stored the row `Mug` under another name. Returns that name if the market has it. */
-function namesFromEarlierImport(row: ItemFileRow, items: CandidateItems["items"]) {
-  const { namesWithSkuOrId, nameBeforeVariantsChanged } = row;
+function namesFromEarlierImport(row: ItemFileRow, items: CandidateItems) {
+  const { fallbackNames, possibleFormerName } = row;
   // `Mug (mug-2)`, because the name `Mug` was taken.
-  if (namesWithSkuOrId && items.withName(namesWithSkuOrId.name)) return namesWithSkuOrId;
+  if (fallbackNames && items.withName(fallbackNames.name)) return fallbackNames;
   // `Mug - Regular`, because the product had other variants then.
-  if (nameBeforeVariantsChanged !== undefined && items.withName(nameBeforeVariantsChanged))
-    return { name: nameBeforeVariantsChanged };
+  if (possibleFormerName !== undefined && items.withName(possibleFormerName))
+    return { name: possibleFormerName };
   return undefined;
 }

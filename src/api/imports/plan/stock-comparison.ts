@@ -1,22 +1,19 @@
 /**
  * Works out how the quantities in an imported row change an item's stock.
  *
- * Say 10 mugs lie on the shelf: they are *on hand*. 3 of them are *reserved*: either held for a buyer, or committed
- * (sold and not yet shipped). The other 7 are *free*, and are the stock's `quantity`. A row that says 12 is treated in
- * one of three modes:
- * - `replace`: The user asks to replace the stock. 12 are now on hand, so 2 units are added.
+ * Say 10 mugs lie on the shelf. 3 of them are held for a buyer, or *committed* (sold and not yet shipped). The other 7
+ * are *free*, and are the stock's `quantity`. A row that says 12 is treated in one of three modes:
+ * - `replace`: The user asks to replace the stock. 12 now lie on the shelf, so 2 units are added.
  * - `edit`: The row is from Bazaar's own export, and the user has edited its 7 to 12. The difference of 5 is added.
  * - `ignore`: In any other row the 12 may be outdated, so the stock stays as it is.
  *
- * Each location is treated separately. A row's `quantity` is for the location `default`, which every market has. The
- * other locations are in the row's `stocks` and in the item's `places`. Some messages call them "stores".
+ * Each location is treated separately. Every market has the location `default`.
  */
 
 import {
   defaultLocation,
   type LocationStock,
   netStockAdjustment,
-  onHand,
   ownQuantity,
   stockAt,
 } from "../../../market/items/item-stock.ts";
@@ -24,36 +21,24 @@ import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
-import { editsItemsAndSetsStock, type Job } from "../findings/job.ts";
-import { askForLocation, jobRemedy, without } from "../findings/remedies.ts";
-import { nameKey } from "../interpret/columns/exported-item.ts";
-import type { ImportedLocationStock, ItemFileRow } from "../interpret/columns/item-row.ts";
-import { lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
+import type { Job } from "../findings/job.ts";
+import { jobRemedy, without } from "../findings/remedies.ts";
+import { nameKey, type StockAtExport } from "../interpret/columns/exported-item.ts";
+import { type ItemFileRow, type LocationQuantity, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { QuantityMeaning } from "../interpret/columns/quantity-meaning.ts";
-import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
+import { type CountedLocationOptions, type CountedLocations, countedLocations } from "./counted-locations.ts";
+import { deltaToReachCount, meaningWarning } from "./counted-stock.ts";
 
-export interface StockOptions {
+export interface StockOptions extends CountedLocationOptions {
   readonly job: Job;
   /** Whether the row is the sum of one item's rows in a stock count (`job=count`). The sum is to replace the stock. */
   readonly isCountTotal?: boolean;
-  /**
-   * Says what the file's quantities at a location count. Only the mode `replace` uses it.
-   * - `onHand` (the default): the units on hand.
-   * - `available`: the free units.
-   * - `exported`: the heading is that of Bazaar's export, which means the free units. But the user may have typed in
-   *   the units on hand.
-   */
+  /** Says whether the file's quantities at a location are all units on the shelf (the default), or the free ones. */
   readonly quantityMeaningAt?: (location: string) => QuantityMeaning;
   /** The maximum stock of one item in this market. */
   readonly maxStock: number;
-  /** Whether the file's locations hold the entire stock, including what an earlier import put at `default`. */
-  readonly listsAllLocations?: boolean;
   /** Whether the file is Bazaar's own count sheet, which gets no warning about how its quantities are read. */
   readonly isCountSheet?: boolean;
-  /** Whether a quantity without a location may be the total of all locations, as in a shop's product export. */
-  readonly mayHaveSumsOverLocations?: boolean;
-  /** Whether to refuse a quantity without a location if the item is stocked only at locations other than `default`. */
-  readonly requiresLocation?: boolean;
   /** The locations whose units cannot be bought. Their units do not count towards `maxStock`. */
   readonly notForSaleLocations?: ReadonlySet<string>;
 }
@@ -65,7 +50,7 @@ export interface StockChange {
   readonly stocks?: readonly {
     readonly location: string;
     readonly delta: number;
-    /** The net units ever put into this stock. The market refuses the import if that number has changed meanwhile. */
+    /** A counter of the stock, as it was read. If it has changed by the time of the import, the market refuses. */
     readonly supplied: number;
   }[];
 }
@@ -92,11 +77,6 @@ interface Draft {
   sharedWarning: Finding | undefined;
 }
 
-interface QuantitiesToApply {
-  readonly stocks: readonly ImportedLocationStock[];
-  readonly sharedWarning?: Finding;
-}
-
 /** Returns how a row changes an item's stock, or a finding. The row's locations must be spelt as in the market. */
 export function compareStocks(
   row: ItemFileRow,
@@ -109,8 +89,8 @@ export function compareStocks(
   if (row.exported) mode = "edit";
   else if (asksToReplace(options) && stocks.length > 0) mode = "replace";
 
-  const toApply: QuantitiesToApply | Finding =
-    mode === "replace" ? replacementQuantities(row, item, options) : { stocks };
+  const toApply: CountedLocations | Finding =
+    mode === "replace" ? countedLocations(row, item, options) : { stocks };
   if (toApply instanceof Finding) return toApply;
   const draft: Draft = {
     row,
@@ -119,7 +99,7 @@ export function compareStocks(
     changes: [],
     addedForSale: 0,
     isQuantityIgnored: false,
-    sharedWarning: toApply.sharedWarning,
+    sharedWarning: toApply.warning,
   };
   for (const stock of toApply.stocks) {
     let problem: Finding | undefined;
@@ -136,42 +116,44 @@ export function compareStocks(
   return { change: toStockChange(changes), isQuantityIgnored, ...(sharedWarning && { sharedWarning }) };
 }
 
-/** The user asks to replace the stock either with `job=count`, or with the parameter `setStock` and no `job`. */
+/** In the job `count`, single rows replace nothing. Only their sum for each item does. */
 const asksToReplace = ({ isCountTotal, job }: StockOptions): boolean =>
-  isCountTotal || editsItemsAndSetsStock(job);
+  isCountTotal || job.kind === "edit-and-set-stock";
 
 /** Sets the stock at one location to the file's quantity. */
-function replaceStock(draft: Draft, { location, quantity }: ImportedLocationStock): Finding | undefined {
+function replaceStock(draft: Draft, { location, quantity }: LocationQuantity): Finding | undefined {
   const { row, item, options } = draft;
   const current = stockAt(item, location);
   const itemAtLocation = describeStock(item, location);
   const meaning = options.quantityMeaningAt?.(location) ?? "onHand";
-  const delta = deltaToReachQuantity(row, quantity, meaning, current, itemAtLocation);
+  const deducted = row.unitsDeductedByShop?.find((at) => nameKey(at.location) === nameKey(location));
+  const stock = {
+    counted: quantity,
+    meaning,
+    deductedByShop: deducted?.quantity ?? 0,
+    current,
+    itemAtLocation,
+  };
+  const delta = deltaToReachCount(stock);
   if (delta instanceof Finding) return delta;
   if (delta === 0) return undefined;
-  // With reserved units, it matters whether the user meant free units or units on hand. Misread free units would lower
-  // the stock, and misread units on hand would put the reserved units on sale again.
-  const hasReservedUnits = onHand(current) > current.quantity;
-  if (hasReservedUnits && !options.isCountSheet) {
-    if (meaning !== "onHand") draft.sharedWarning ??= readAsAvailableWarning;
-    else if (delta < 0) draft.sharedWarning ??= readAsOnHandWarning;
-  }
+  if (!options.isCountSheet) draft.sharedWarning ??= meaningWarning(stock, delta);
   return addChange(draft, location, current, delta, itemAtLocation);
 }
 
 /**
  * Changes the stock at one location by the amount of the user's edit, so that sales since the export are kept. An
- * *adjustment* is any restock, edit or transfer. The export has recorded the sum of the adjustments as `supplied`.
+ * *adjustment* is any restock, edit or transfer. The export has recorded the sum of all adjustments until then.
  */
 function editStock(
   draft: Draft,
-  { location, quantity }: ImportedLocationStock,
-  atExport: Pick<LocationStock, "quantity" | "supplied">,
+  { location, quantity }: LocationQuantity,
+  atExport: StockAtExport,
 ): Finding | undefined {
   const { item } = draft;
   const delta = quantity - atExport.quantity;
   if (delta === 0) return undefined;
-  const adjustedSinceExport = netStockAdjustment(item, location) - atExport.supplied;
+  const adjustedSinceExport = netStockAdjustment(item, location) - atExport.netAdjustment;
   // The same file has probably been imported before.
   if (adjustedSinceExport === delta) {
     draft.sharedWarning = finding.stockMeaning`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
@@ -208,7 +190,7 @@ function addChange(
 }
 
 /** Removes the free units where the row says "not stocked", provided that the user asks to replace the stock. */
-function emptyUnstockedLocations(draft: Draft, alreadyHandled: readonly ImportedLocationStock[]): void {
+function emptyUnstockedLocations(draft: Draft, alreadyHandled: readonly LocationQuantity[]): void {
   const { row, item, options } = draft;
   for (const location of new Set(row.locationsNotCarryingItem)) {
     const { quantity, supplied } = stockAt(item, location);
@@ -243,9 +225,6 @@ function checkRaisedStock(draft: Draft, mode: Mode): Finding | undefined {
 const stockLimitProblem = (quantity: number, maxStock: number): Finding =>
   finding.stockLimit`A stock of ${{ quantity }} is more than this market allows: ${{ maxStock }} at most.`;
 
-const readAsOnHandWarning = finding.stockMeaning`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
-const readAsAvailableWarning = finding.stockMeaning`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
-
 /**
  * Advice for a user who may have typed a stock count into Bazaar's export. The quantities that were not edited are free
  * units. A count would read them as units on hand, and would deduct the reserved units a second time.
@@ -256,7 +235,7 @@ export const countedExportAdvice = phrase`If you counted the shelf, empty the qu
 export const setStockParameter = without("setStock");
 
 const quantityTooLarge = finding.stockLimit`The quantity is too large.`;
-const isTooLarge = ({ quantity }: ImportedLocationStock): boolean => quantity > requestLimits.stockMax;
+const isTooLarge = ({ quantity }: LocationQuantity): boolean => quantity > requestLimits.stockMax;
 
 /** Refuses the row of a new item if its quantities exceed the market's limits. */
 export function newStockProblem(
@@ -279,90 +258,8 @@ export function toStockChange(changes: NonNullable<StockChange["stocks"]>): Stoc
   return { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) };
 }
 
-/**
- * Returns the quantities, by location, that replace an item's stock when `row` is imported. If the row is ambiguous,
- * returns a finding that asks the user to clarify.
- *
- * Shop systems export the same units twice: as one total in the products file, which is imported at the location
- * `default`, and by location in the inventory file. Importing both files must not double the stock.
- */
-function replacementQuantities(
-  row: ItemFileRow,
-  item: ItemRow,
-  { listsAllLocations, mayHaveSumsOverLocations, requiresLocation }: StockOptions,
-): QuantitiesToApply | Finding {
-  const stocks = rowQuantities(row);
-  const defaultStock = stockAt(item, defaultLocation);
-  const { held, committed = 0 } = defaultStock;
-  const atDefault = onHand(defaultStock);
-  const elsewhere = onHand(item) - atDefault;
-  const isStockedOnlyElsewhere = atDefault === 0 && item.places !== undefined;
-  // Case 1: The row has a quantity for `default`, which would add to the units that the item has elsewhere.
-  if (requiresLocation && lacksLocation(row) && isStockedOnlyElsewhere && row.quantity !== 0)
-    return finding.missingLocation`${{ item: item.name }} is stocked only at other locations than "default", and has a total of ${{ elsewhere }}, to which the file would add ${row.quantity}. Say where its units are, ${askForLocation("default")}.`;
-  const rowListsOnlyDefault = row.stocks === undefined;
-  if (rowListsOnlyDefault && (elsewhere > 0 || isStockedOnlyElsewhere)) {
-    if (mayHaveSumsOverLocations && elsewhere > 0 && row.quantity !== atDefault)
-      return finding.missingLocation`${{ item: item.name }} has ${{ elsewhere }} units at other locations than "default", and the file's quantity may include them. Say where its units are, ${askForLocation("default")}, or leave them out with ${columnRemedy("quantity", "")}.`;
-    const sharedWarning = finding.stockMeaning`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
-    return { stocks, sharedWarning };
-  }
-  // Case 2: The row has quantities only for other locations, which would add to the units at `default`.
-  const omitsUnitsAtDefault = row.quantity === undefined && atDefault !== 0;
-  if (!omitsUnitsAtDefault) return { stocks };
-  if (!listsAllLocations)
-    return {
-      stocks,
-      sharedWarning: finding.stockMeaning`The item also keeps its units at "default", for which the file has no quantity.`,
-    };
-  // The file lists the entire stock, so `default` must be emptied. Reserved units cannot be removed from it.
-  if (committed > 0)
-    return finding.reservedUnits`For ${{ item: item.name }}, ${{ committed }} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
-  if (held > 0)
-    return finding.reservedUnits`For ${{ item: item.name }}, ${{ held }} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
-  return {
-    stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
-    sharedWarning: finding.stockMeaning`The stores' quantities replace the units that the item had at "default".`,
-  };
-}
-
-/**
- * A phrase that tells the user how to record units as missing when returning an order's units. On the command line, it
- * names the fields of the return request. In the browser (`text`), it names the choice in the back office's form. That
- * choice is labeled "write them off" if the market has only one location.
- */
-const asMissingAt = (location: string): Phrase => ({
-  ...phrase`"restock": false and "missingAt": ${{ location }}`,
-  text: `the choice “no: they are missing at ${location}”${location === defaultLocation ? " or, if there is none, “no: write them off”" : ""}`,
-});
-
-/** Returns how many units to add at a location so that its stock matches a counted quantity, or a finding. */
-function deltaToReachQuantity(
-  row: ItemFileRow,
-  quantity: number,
-  meaning: QuantityMeaning,
-  current: LocationStock,
-  itemAtLocation: Phrase,
-): number | Finding {
-  const { held, committed = 0, location } = current;
-  const reserved = onHand(current) - current.quantity;
-  // A heading copied from Bazaar's export means free units, but a higher quantity may be a count of the shelf.
-  if (meaning === "exported" && reserved > 0 && quantity > current.quantity)
-    return finding.reservedUnits`For ${itemAtLocation}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
-  const countsFreeUnits = meaning !== "onHand";
-  if (countsFreeUnits) return quantity - current.quantity;
-  // The exporting shop may have deducted its committed units from the file's quantity. If the market has committed
-  // those units too, they are added back here, or else they would be deducted twice. For example, the file says 7, the
-  // shop has deducted 3, and the market has 2 committed. The units on hand are then taken to be 7 + 2.
-  const deductedByShop =
-    row.unitsDeductedByShop?.find((at) => nameKey(at.location) === nameKey(location))?.quantity ?? 0;
-  const counted = quantity + Math.min(deductedByShop, committed);
-  // A hold may be recorded at this location while its units lie at another one. `held` includes such units, but
-  // `reserved` does not. If `held` exceeds `reserved`, the count need not reach `held`, and only `reserved` is checked.
-  const mustCountAllHeldUnits = held <= reserved;
-  if (counted < held && mustCountAllHeldUnits)
-    return finding.reservedUnits`For ${itemAtLocation}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
-  if (counted < reserved)
-    return finding.reservedUnits`For ${itemAtLocation}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with ${asMissingAt(location)}.`;
-  return counted - onHand(current);
-}
+/** The reverse of `toStockChange`: lists the units to add at each location, beginning with `default`. */
+export const deltasByLocation = ({ delta = 0, stocks = [] }: StockChange) => [
+  { location: defaultLocation, delta },
+  ...stocks,
+];

@@ -22,9 +22,12 @@ import { comparableText, type TextField } from "../interpret/columns/exported-it
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 
+/** Maps each text of an item, as the market calls it, to its field in an imported row. */
+const rowFields = { name: "name", title: "description", topic: "category", sku: "sku" } as const;
+
 /**
- * Returns the new text of each field that the row changes, or the first error. `columns` are the fields for which the
- * file has a column. `title` is the item's description, and `topic` is its category.
+ * Returns the new text of each field that the row changes, or the first error. `columns` are the row's fields for which
+ * the file has a column.
  */
 export function changedTexts(
   row: ItemFileRow,
@@ -36,12 +39,13 @@ export function changedTexts(
   for (const field of ["name", "title", "topic", "sku"] as const) {
     // Only Bazaar's own export renames an item. Other files may simply spell the name differently.
     if (field === "name" && exported === undefined) continue;
-    const text = row[field];
+    const text = row[rowFields[field]];
     const current = item[field];
     if (text === undefined) {
       // An empty cell normally leaves the field alone. It is an error if the export had the item's current text in
       // that cell, because the user must then have deleted the text.
-      const isCellEmptied = columns.has(field) && current !== undefined && exported?.had(field, current);
+      const isCellEmptied =
+        columns.has(rowFields[field]) && current !== undefined && exported?.had(field, current);
       if (!isCellEmptied) continue;
       return finding.invalidValue`The ${field} of ${{ item: item.name }} cannot be removed, only replaced. Fill in its empty cell.`;
     }
@@ -90,7 +94,7 @@ export function textFieldProblem(field: TextField, text: string | undefined): Fi
   const reason = reasonToRefuse(field, value);
   if (reason === undefined) return undefined;
   if (field === "sku" || field === "name") return finding.invalidValue`The ${field} ${{ value }} ${reason}.`;
-  return finding.invalidValue`The ${field} ${{ value }} ${reason}. Correct it, or leave the column out with ${columnRemedy(field, "")}.`;
+  return finding.invalidValue`The ${field} ${{ value }} ${reason}. Correct it, or leave the column out with ${columnRemedy(rowFields[field], "")}.`;
 }
 
 function reasonToRefuse(field: TextField, value: string): string | undefined {

@@ -1,20 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { dataRecords, yieldPoint } from "./data-records.ts";
+import { countTurns } from "../interpret/read-file.test-support.ts";
+import { dataRecords } from "./data-records.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
 
 const utf8 = { label: "utf-8", skipped: 0, isAssumed: false };
 const header = { separator: ",", line: 1, headings: ["name", "price"], isSheet: false };
 
 for (const blank of ["\n", "\r", "\r\n", ",,,\n", " ,\t,\u00a0\r\n", '""," ",""\n'])
-  test(`half a mebibyte of the blank line ${JSON.stringify(blank)} makes few records, and keeps line numbers and pauses`, () => {
+  test(`half a mebibyte of the blank line ${JSON.stringify(blank)} makes few records, and keeps line numbers and pauses`, async () => {
     const count = Math.ceil(2 ** 19 / blank.length);
     const text = `name,price\n${blank.repeat(count)}Tea,1\n`;
     assert.ok([...readRecords([text], ",", parseBlankRunOrRecord)].length <= 3);
-    const all = [...dataRecords(Buffer.from(text), utf8, header)];
-    const records = all.filter((record) => record !== yieldPoint);
+    const records: TableRecord[] = [];
+    const turns = await countTurns(async () => {
+      for await (const record of dataRecords({ bytes: Buffer.from(text), encoding: utf8, header }))
+        records.push(record);
+    });
     assert.deepEqual(records, [{ line: count + 2, cells: ["Tea", "1"] }]);
-    assert.ok(all.length > 7);
+    assert.ok(turns > 6);
   });
 
 test("joining blank lines changes no other record, wherever the text is cut into chunks", () => {

@@ -1,13 +1,14 @@
 /**
- * Iterates over the data records (rows of cells) of an imported table, which are those below its heading row. A large
- * file must not block the server, so the iteration includes markers at which the consumer yields to the event loop.
+ * Iterates over the data records (rows of cells) of an imported table, which are those below its heading row. The
+ * iteration is asynchronous, so that a large file does not block the server.
  */
 
 import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
+import type { FoundTable } from "./found-table.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
-import { decodeText, type TextEncoding } from "./text-encoding.ts";
+import { decodeText } from "./text-encoding.ts";
 
 /**
  * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
@@ -15,23 +16,15 @@ import { decodeText, type TextEncoding } from "./text-encoding.ts";
  */
 const charactersBetweenYields = 8 * 1024;
 
-/** A marker between records or rows, at which the consumer should yield to the event loop. */
-export const yieldPoint = Symbol("end of turn");
-
-export type PausableIterable<Element> = Iterable<Element | typeof yieldPoint>;
-
 /** Yields the records with trimmed cells. Skips blank rows, repeated headings and `omittedLines`. */
-export function* dataRecords(
-  bytes: Uint8Array,
-  encoding: TextEncoding,
-  { separator, line, headings, omittedLines }: HeadingRow,
-): PausableIterable<TableRecord> {
+export async function* dataRecords({ bytes, encoding, header }: FoundTable): AsyncIterable<TableRecord> {
+  const { separator, line, headings, omittedLines } = header;
   let characters = 0;
   for (const record of readRecords(decodeText(bytes, encoding), separator, parseBlankRunOrRecord)) {
     for (const cell of record.cells) characters += cell.length + 1;
     if (characters >= charactersBetweenYields) {
       characters = 0;
-      yield yieldPoint;
+      await setImmediate();
     }
     if (record.line <= line || omittedLines?.has(record.line)) continue;
     const cells = record.cells.map(trimCell);
@@ -63,20 +56,4 @@ export function recordProblem(
     return finding.malformedRow`A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.`;
   if (isSheet || !cells.some((cell, i) => i >= headings.length && cell !== "")) return undefined;
   return finding.malformedRow`The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.`;
-}
-
-/** Calls `visit` for each record, and returns their number. It yields to the event loop at each `yieldPoint`. */
-export async function visitRecords<Record>(
-  records: PausableIterable<Record>,
-  visit: (record: Record) => void,
-): Promise<number> {
-  let count = 0;
-  for (const record of records) {
-    if (record === yieldPoint) await setImmediate();
-    else {
-      visit(record);
-      count++;
-    }
-  }
-  return count;
 }

@@ -8,7 +8,7 @@
  */
 
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
+import { baseKindOf, type Job } from "../findings/job.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import type { FoundTable } from "./found-table.ts";
 
@@ -30,7 +30,7 @@ export const adviceIfImportWasWrong = {
  * the total of all rows, and `sums.hiddenUnits` is the part of that total in hidden rows.
  */
 export function hiddenRowsQuestion(
-  { kind }: Pick<Job, "kind">,
+  job: Job,
   { sheet, header }: FoundTable,
   sums?: { readonly units: number; readonly hiddenUnits?: number },
 ): Finding | undefined {
@@ -48,7 +48,7 @@ export function hiddenRowsQuestion(
       },
       { answer: "hidden=read", label: "The hidden rows too", ...(sums && { units: sums.units }) },
     ],
-    warningIfNotAsked: phrase`This import includes ${whatIsHidden}. ${adviceIfImportWasWrong[kind]}`,
+    warningIfNotAsked: phrase`This import includes ${whatIsHidden}. ${adviceIfImportWasWrong[baseKindOf(job)]}`,
   });
 }
 

@@ -122,8 +122,8 @@ test("a repetition is recognized after its items have changed, and says what was
 
 test("the digest of a delivery stays what markets have stored", () => {
   const tally = new DeliveryTally("A", undefined, true);
-  tally.addListedRow({ line: 2, sku: "007", quantity: 2 });
-  tally.addListedRow({ line: 3, name: "Käse", stocks: [{ location: "North", quantity: 1 }] });
+  tally.addListedRow({ line: 2, sku: "007", quantityAtDefault: 2 });
+  tally.addListedRow({ line: 3, name: "Käse", stocksElsewhere: [{ location: "North", quantity: 1 }] });
   assert.equal(formatHash(tally.deliveryToStore.contents), "2959014d44ae7183e1039cdffa6737ba");
 });
 

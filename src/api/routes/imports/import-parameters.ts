@@ -148,24 +148,27 @@ export function jobProblem({ job, answer, setStock, delivery, column }: ImportOp
   return `column names the ${fieldName}, but a delivery or count changes only stock: leave it out`;
 }
 
+function kindWithoutJob({ delivery, setStock }: ImportOptions): Job["kind"] {
+  if (delivery !== undefined) return "receive-without-questions";
+  return setStock ? "edit-and-set-stock" : "edit";
+}
+
 /** Combines the parameters and the market's settings into the job, and the way in which it treats similar titles. */
 export function jobOf(
   options: ImportOptions,
   settings: Partial<Record<keyof typeof importSettings, "warn" | "ask" | undefined>>,
 ): { readonly job: Job; readonly similar: SimilarRowMode } {
-  // Without the parameter `job`, the kind follows from `delivery` and `setStock`, and most questions are only warnings.
-  const isKindExplicit = options.job !== undefined;
-  const kind =
-    options.job ?? (options.delivery !== undefined ? "receive" : options.setStock ? "count" : "edit");
-  const similar = options.similar ?? (isKindExplicit ? "ask" : (settings.importSimilar ?? "warn"));
+  const canAnswer = options.job !== undefined;
+  const kind = options.job ?? kindWithoutJob(options);
+  const similar = options.similar ?? (canAnswer ? "ask" : (settings.importSimilar ?? "warn"));
   // For each of these findings, true makes it a question that stops the import, and false makes it a warning.
   const questionOverrides = {
     // With `similar=same`, the import still asks about a row that cannot be matched with exactly one item.
     "similar-title": similar === "ask" || similar === "same",
-    "renamed-location": isKindExplicit || settings.importLocations === "ask",
-    "count-surplus": isKindExplicit || settings.importSurplus === "ask" || options.refuseSurplus === true,
+    "renamed-location": canAnswer || settings.importLocations === "ask",
+    "count-surplus": canAnswer || settings.importSurplus === "ask" || options.refuseSurplus === true,
   };
   const includesOptionalQuestions = options.ask === true;
   const answers = options.answer ?? new Map();
-  return { job: { kind, isKindExplicit, questionOverrides, includesOptionalQuestions, answers }, similar };
+  return { job: { kind, canAnswer, questionOverrides, includesOptionalQuestions, answers }, similar };
 }

@@ -22,18 +22,12 @@ import { TableReads } from "../../http/exports/table-reads.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { Finding, finding, phrase } from "../../imports/findings/finding.ts";
-import {
-  editsItemsAndSetsStock,
-  isStockJob,
-  type Job,
-  stopsImport,
-  unanswered,
-} from "../../imports/findings/job.ts";
+import { isReceiveOrCount, type Job, stopsImport, unanswered } from "../../imports/findings/job.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
-import type { ItemFile, ItemFileOptions } from "../../imports/interpret/item-file.ts";
-import { findItemTable, openItemFile } from "../../imports/interpret/item-file.ts";
+import { type ItemFile, type ItemFileOptions, withQuestions } from "../../imports/interpret/item-file.ts";
+import { findItemTable, openItemFile } from "../../imports/interpret/open-item-file.ts";
 import { openStockFile, type StockFile } from "../../imports/interpret/stock-file.ts";
-import type { TitleCorrections } from "../../imports/match/corrected-titles.ts";
+import type { NameCorrections } from "../../imports/match/corrected-names.ts";
 import { ImportLocations, renamingAdvice } from "../../imports/match/import-locations.ts";
 import { createMarketLookup } from "../../imports/match/market-lookup.ts";
 import { skuColumnQuestion } from "../../imports/match/sku-column.ts";
@@ -51,13 +45,14 @@ export interface PlannedImport {
 }
 
 /**
- * Returns the plan, or the findings that prevent one. Callers leave out `corrections`, which is for step 4 below.
+ * Returns the plan, or the findings that prevent one. Callers leave out `corrections`. It has the
+ * corrected names that earlier passes over the same file have found (see step 4).
  */
 export async function planImport(
   context: RouteContext,
   bytes: Uint8Array,
   options: ImportOptions,
-  corrections: readonly TitleCorrections[] = [],
+  corrections: readonly NameCorrections[] = [],
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
   const { job, similar } = jobOf(options, readSettingValues(importSettings, context.config));
@@ -68,7 +63,7 @@ export async function planImport(
   const lookup = createMarketLookup(tables, hasRules);
 
   // 1. Check what the request says about locations.
-  const mayAddLocations = !isStockJob(job);
+  const mayAddLocations = !isReceiveOrCount(job);
   const locations = new ImportLocations(await tables.locations(), mayAddLocations);
   const locationProblem = recordLocationAnswers(locations, options);
   if (locationProblem !== undefined) return [locationProblem];
@@ -82,8 +77,7 @@ export async function planImport(
     userColumnMapping: options.column ?? new Map(),
     ...(options.decimal && { decimalMark: options.decimal === "comma" ? "," : "." }),
     marketLacksShipping: !hasRules(integritySince),
-    // Maps each corrected title in the file to the title that the market still has.
-    marketTitleSpellings: new Map(corrections.flatMap(({ titles }) => [...titles])),
+    correctedNames: new Map(corrections.flatMap(({ names }) => [...names])),
     // Whether the market has, or will have, other locations than `default`.
     hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
   };
@@ -92,7 +86,7 @@ export async function planImport(
   if (Array.isArray(file)) return file;
   if (file instanceof Finding) return [await withSkuColumnOffer(file, bytes, fileOptions, lookup)];
   // A request with `setStock` and no `job` replaces the stock, so its file needs a column of quantities.
-  if (editsItemsAndSetsStock(job)) {
+  if (job.kind === "edit-and-set-stock") {
     const countProblem = quantityColumnProblem(file);
     if (countProblem !== undefined) return [countProblem];
   }
@@ -110,13 +104,13 @@ export async function planImport(
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
     // If true, a row must name a location when its item is stocked only at other locations than `default`.
-    requiresLocation: (job.isKindExplicit || options.requireLocation === true) && location === undefined,
-    titleCorrectedItems: new Map(corrections.flatMap(({ items }) => [...items])),
+    requiresLocation: (job.canAnswer || options.requireLocation === true) && location === undefined,
+    correctedItems: new Map(corrections.flatMap(({ items }) => [...items])),
   };
   const plan = new ImportPlan(file, planOptions, lookup, locations);
   await plan.compare();
 
-  // 4. A row that seemed new may have turned out to be an existing item whose title the file corrects. If so, start
+  // 4. A row that seemed new may have turned out to be an existing item whose name the file corrects. If so, start
   // again with that knowledge. The call is not awaited, so that `plan` can be garbage-collected meanwhile.
   if (plan.corrections && corrections.length < importLimits.repeatedComparisons)
     return planImport(context, bytes, options, [...corrections, plan.corrections]);
@@ -138,7 +132,7 @@ function recordLocationAnswers(locations: ImportLocations, options: ImportOption
   if (answerProblem !== undefined) return answerProblem;
   if (location !== undefined && locations.find(location) === undefined)
     return locations.notFoundProblem(location, phrase` ${renamingAdvice(location)}`);
-  // Choosing `default` confirms that location, as `newLocation=default` would.
+  // Units that fall to `default` raise a question if their items are stocked elsewhere. Choosing `default` answers it.
   if (locations.find(location ?? "")?.name === defaultLocation) locations.recordAnswers([defaultLocation]);
   return undefined;
 }
@@ -149,7 +143,7 @@ async function openFile(
   options: ItemFileOptions,
   earlier: AddedDelivery | undefined,
 ): Promise<ItemFile | Finding | Finding[]> {
-  if (!isStockJob(options.job)) return await openItemFile(bytes, options);
+  if (!isReceiveOrCount(options.job)) return await openItemFile(bytes, options);
   // A stock job's file may have several *readings*, for example one with `Ordered` and one with `Shipped` as the
   // quantity. The `questions` let the user pick a reading.
   const opened = await openStockFile(bytes, options);
@@ -167,10 +161,7 @@ async function openFile(
     if (repetition !== undefined) return repetition;
   }
   const file = await openDefaultReading();
-  if (file instanceof Finding) return file;
-  // The file reports the questions from `openStockFile` before its own.
-  const fileQuestions = file.questions;
-  return Object.assign(file, { questions: () => [...questions, ...fileQuestions()] });
+  return file instanceof Finding ? file : withQuestions(file, questions);
 }
 
 /** Opens the first reading that gives the same goods as the `earlier` delivery, if there is such a reading. */
@@ -186,7 +177,7 @@ async function findRepetition(
     if (file instanceof Finding) return file;
     const heading = file.columns.get("quantity") ?? file.perLocationColumns[0]?.heading;
     const warning = finding.stockMeaning`The file can be read in several ways, and repeats the delivery with the units under ${{ heading }}. If it corrects that delivery instead, change the stock by the difference.`;
-    return { ...file, warnings: [warning, ...file.warnings] };
+    return { ...file, warnings: () => [warning, ...file.warnings()] };
   }
   return undefined;
 }
@@ -221,7 +212,7 @@ function createTally(
     const delivery = new DeliveryTally(deliveryName, earlierDelivery, isLocationKnown);
     return { delivery, tally: delivery };
   }
-  if (!isStockJob(job)) return { delivery: undefined, tally: undefined };
+  if (!isReceiveOrCount(job)) return { delivery: undefined, tally: undefined };
   // In a count, a plain `quantity` beside `quantity @ north` stands for the location `default`.
   const isCountLocationKnown = isLocationKnown || file.perLocationColumns.length > 0;
   return { delivery: undefined, tally: new CountTally(job.answers, isCountLocationKnown) };

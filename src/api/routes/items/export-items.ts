@@ -8,14 +8,14 @@ import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import { byteOrderMark, type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
 import { formatExportedCell } from "../../imports/interpret/columns/exported-item.ts";
-import { type ItemColumn, itemColumns } from "../../imports/interpret/columns/item-columns.ts";
+import { canonicalHeading, type ItemField } from "../../imports/interpret/columns/item-fields.ts";
 import { formatLinkCell, linkColumns } from "../../imports/interpret/columns/link-columns.ts";
 import { readOnlyStockHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
 import { formatLocationHeading } from "../../imports/interpret/columns/store-columns.ts";
 import { fixedSaleTermColumns, formatSaleTermCell } from "../../imports/interpret/columns/term-columns.ts";
 
-const columnHeadings = (columns: readonly ItemColumn[]): readonly string[] =>
-  columns.map((column) => itemColumns[column][0]);
+const columnHeadings = (columns: readonly ItemField[]): readonly string[] =>
+  columns.map((column) => canonicalHeading(column));
 
 /**
  * Returns the CSV cell for an item's quantity at a location. It is empty if the item was never stocked there, or has no
@@ -56,7 +56,7 @@ export async function* exportItems(
     return formatCsvLine(cells);
   };
   const headings = [
-    ...columnHeadings(["name", "sku", "title", "topic", "price"]),
+    ...columnHeadings(["name", "sku", "description", "category", "price"]),
     ...(all.length > 1 ? all.map(formatLocationHeading) : columnHeadings(["quantity"])),
     ...(requiresShipping ? readOnlyStockHeadings : []),
     ...columnHeadings([...shownTerms, ...links, "exported"]),

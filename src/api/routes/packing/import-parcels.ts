@@ -50,9 +50,8 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
   const reads = await TableReads.open(context);
   const job: Job = {
     kind: "track",
-    // This route accepts only parcels, so the job is explicit without a parameter `job`. With the parameter `ask`,
-    // optional questions about the file stop the import. Without it, they are only warnings.
-    isKindExplicit: true,
+    canAnswer: true,
+    // With the parameter `ask`, optional questions about the file stop the import. Without it, they are only warnings.
     includesOptionalQuestions: query.ask === true,
     answers: query.answer ?? new Map(),
   };

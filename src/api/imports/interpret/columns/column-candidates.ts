@@ -5,7 +5,7 @@
  */
 
 import { type HeadingMeaning, matchKinds, normalizeHeading } from "./heading-meaning.ts";
-import { type ItemColumn, stocktakeHeadings } from "./item-columns.ts";
+import { type ItemField, stocktakeHeadings } from "./item-fields.ts";
 
 /** The top of an imported table, from which the import decides what each column means. */
 export interface TableSample {
@@ -24,7 +24,7 @@ export const nonEmptyCells = (columnIndex: number, rows: TableSample["rows"]): r
  * indexes of the highest rank. `runnerUp` is the first other candidate that is not a sale price.
  */
 export function rankCandidates(
-  field: ItemColumn,
+  field: ItemField,
   unusedIndexes: readonly number[],
   table: TableSample,
 ): { readonly best: readonly number[]; readonly runnerUp: number | undefined } {
@@ -36,11 +36,11 @@ export function rankCandidates(
 }
 
 function findCandidates(
-  field: ItemColumn,
+  field: ItemField,
   unusedIndexes: readonly number[],
   table: TableSample,
 ): readonly number[] {
-  const candidates = unusedIndexes.filter((i) => table.meanings[i]?.column === field);
+  const candidates = unusedIndexes.filter((i) => table.meanings[i]?.field === field);
   // This leaves out `Product ID` if the table also has a column such as `Product Code/SKU`.
   if (field === "sku" && findProductIdColumn(table) !== undefined)
     return candidates.filter((i) => headingMentionsSku(table.headings[i]));
@@ -60,7 +60,7 @@ const headingMentionsSku = (heading = ""): boolean => /\bsku\b/.test(normalizeHe
  */
 export function findProductIdColumn({ headings, meanings }: TableSample): number | undefined {
   const columnIndex = headings.findIndex((heading) => /^product ?id$/.test(normalizeHeading(heading)));
-  const skuMeanings = meanings.filter((one, i) => one?.column === "sku" && headingMentionsSku(headings[i]));
+  const skuMeanings = meanings.filter((one, i) => one?.field === "sku" && headingMentionsSku(headings[i]));
   const hasPlainSkuHeading = skuMeanings.some((one) => one?.match === "canonical");
   return columnIndex >= 0 && skuMeanings.length > 0 && !hasPlainSkuHeading ? columnIndex : undefined;
 }
@@ -112,7 +112,7 @@ function bestPriceMatches(
   );
   if (!best.some((i) => headingMatches(/sale ?price/, i))) return best;
   // `priceMinor` is a separate field: the price in minor units, such as cents.
-  const others = unusedIndexes.filter((i) => !best.includes(i) && table.meanings[i]?.column !== "priceMinor");
+  const others = unusedIndexes.filter((i) => !best.includes(i) && table.meanings[i]?.field !== "priceMinor");
   const mayBeSellingPrice = (i: number): boolean =>
     headingMatches(/price\b/, i) && !headingMatches(nonSellingPricePattern, i);
   return [...best, ...others.filter(mayBeSellingPrice)];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Finding } from "../../findings/finding.ts";
-import { openItemFile } from "../item-file.ts";
+import { openItemFile } from "../open-item-file.ts";
 import { testJob } from "../read-file.test-support.ts";
 import { parseUserColumnMapping } from "./user-column-mapping.ts";
 

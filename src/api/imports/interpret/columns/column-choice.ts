@@ -1,5 +1,5 @@
 /**
- * Decides which column of an imported table supplies each item field (`ItemColumn`), such as the price. The user's own
+ * Decides which column of an imported table supplies each item field (`ItemField`), such as the price. The user's own
  * choices come first, then those of the shop that exported the file, and then the headings. If two headings fit a field
  * equally well and their cells differ, as `Qty` and `Stock` may, an error asks the user to choose.
  */
@@ -15,7 +15,7 @@ import {
   rankCandidates,
   type TableSample,
 } from "./column-candidates.ts";
-import { allItemFields, canonicalHeading, type ItemColumn } from "./item-columns.ts";
+import { allItemFields, canonicalHeading, type ItemField } from "./item-fields.ts";
 import { rivalColumnsSentence, settleRivalColumns } from "./rival-columns.ts";
 import {
   columnRemedy,
@@ -33,7 +33,7 @@ interface DuplicateColumns {
 
 export interface ColumnChoice {
   /** Maps each item field that the table has to its column's index. */
-  readonly columns: ReadonlyMap<ItemColumn, number>;
+  readonly columns: ReadonlyMap<ItemField, number>;
   /** The index of the `Product ID` column. Set only if another column, such as `Product Code/SKU`, has the sku. */
   readonly productIdColumnIndex?: number;
   /** Whether the quantity column may mean yes and no: it has only 0 and 1, under a heading such as `In stock`. */
@@ -46,7 +46,7 @@ export interface ColumnChoice {
 }
 
 /** For each field, the indexes of the columns in which a shop's export may have it. */
-type ShopColumns = ReadonlyMap<ItemColumn, readonly number[]>;
+export type ShopColumns = ReadonlyMap<ItemField, readonly number[]>;
 
 /**
  * Chooses a column for each item field. `sample` has the table's headings, the field that each heading seems to mean,
@@ -76,6 +76,7 @@ export function chooseColumns(
     if ((field === "options" || field === "productTerms") && !columns.has("product")) continue;
     // `best` has the columns whose headings fit best, and equally well. `runnerUp` is a column that fits less well.
     const { best, runnerUp } = rankCandidates(field, unusedIndexes, table);
+    // `otherFilled` are the other `best` columns that are not empty. A `rival` is one whose cells contradict `chosen`.
     const { chosen, rival, otherFilled } = settleTie(best, table);
     if (chosen === undefined) continue;
     const heading = headings[chosen] ?? "";
@@ -123,8 +124,8 @@ function findUserAndShopColumns(
   headings: readonly string[],
   userMapping: UserColumnMapping,
   shopColumns: ShopColumns,
-): Map<ItemColumn, number> | Finding {
-  const columns = new Map<ItemColumn, number>();
+): Map<ItemField, number> | Finding {
+  const columns = new Map<ItemField, number>();
   for (const [field, heading] of userMapping) {
     const isTurnedOff = heading === "";
     if (isTurnedOff) continue;
@@ -141,7 +142,7 @@ function findUserAndShopColumns(
 }
 
 /** Finds the column that the user chose for a field, by its heading or its 1-based number. */
-function findUserColumn(field: ItemColumn, heading: string, headings: readonly string[]): number | Finding {
+function findUserColumn(field: ItemField, heading: string, headings: readonly string[]): number | Finding {
   const [columnIndex, rival] = findHeadingIndexes(heading, headings);
   if (columnIndex !== undefined)
     return rival === undefined ? columnIndex : rivalColumnsProblem(field, [columnIndex, rival], headings);
@@ -190,26 +191,26 @@ export function findBareOptionColumn(
 function reinterpretProductColumn(table: TableSample, userMapping: UserColumnMapping): TableSample {
   const hasVariants = table.meanings.some(
     (meaning, i) =>
-      meaning?.column === "productTerms" || (meaning?.column === "options" && !isFreeTextColumn(i, table)),
+      meaning?.field === "productTerms" || (meaning?.field === "options" && !isFreeTextColumn(i, table)),
   );
   if (hasVariants || userMapping.has("options") || isBazaarExport(table)) return table;
-  const asAliasOfName = { column: "name", match: "alias" } as const;
+  const asAliasOfName = { field: "name", match: "alias" } as const;
   return {
     ...table,
-    meanings: table.meanings.map((one) => (one?.column === "product" ? asAliasOfName : one)),
+    meanings: table.meanings.map((one) => (one?.field === "product" ? asAliasOfName : one)),
   };
 }
 
 /** Whether the table has the column `as exported`, which only Bazaar writes. */
 const isBazaarExport = ({ meanings }: TableSample): boolean =>
-  meanings.some((one) => one?.column === "exported");
+  meanings.some((one) => one?.field === "exported");
 
 /**
  * Whether a column that should have `name=value` pairs has free text instead. For example, a column `Uses` may describe
  * what an item is good for, instead of listing a bundle's components.
  */
 function isFreeTextColumn(columnIndex: number, table: TableSample): boolean {
-  const pairPattern = table.meanings[columnIndex]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
+  const pairPattern = table.meanings[columnIndex]?.field === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
   const cells = nonEmptyCells(columnIndex, table.rows);
   return !isBazaarExport(table) && cells.length > 0 && !cells.some((cell) => pairPattern.test(cell));
 }
@@ -224,14 +225,14 @@ function unreadProductWarning(
   { headings, meanings }: TableSample,
   columns: ColumnChoice["columns"],
 ): Finding | undefined {
-  const columnIndex = meanings.findIndex((meaning) => meaning?.column === "product");
+  const columnIndex = meanings.findIndex((meaning) => meaning?.field === "product");
   if (columnIndex < 0 || [...columns.values()].includes(columnIndex)) return undefined;
   const heading = headings[columnIndex];
   return finding.unreadColumn`${{ heading }} was not read, because the file has no options. If the items are variants of these products, use ${columnRemedy("product", heading)}.`;
 }
 
 function rivalColumnsProblem(
-  field: ItemColumn,
+  field: ItemField,
   columnIndexes: readonly [number, number],
   headings: readonly string[],
 ): Finding {

@@ -4,7 +4,7 @@
  * `headingKey`, which is in lower case and has no spaces.
  */
 import { type HeadingMeaning, headingKey } from "./heading-meaning.ts";
-import { allItemFields, type ItemColumn } from "./item-columns.ts";
+import { allItemFields, type ItemField } from "./item-fields.ts";
 import type { UserColumnMapping } from "./user-column-mapping.ts";
 
 export const quantityWords =
@@ -40,12 +40,12 @@ export function meaningsInDelivery(
 ): (HeadingMeaning | undefined)[] {
   const hasDelivered = headings.some(isDeliveredHeading);
   return meanings.map((meaning, i) => {
-    if (isDeliveredHeading(headings[i] ?? "")) return { column: "quantity", match: "canonical" };
-    return hasDelivered && meaning?.column === "quantity" ? undefined : meaning;
+    if (isDeliveredHeading(headings[i] ?? "")) return { field: "quantity", match: "canonical" };
+    return hasDelivered && meaning?.field === "quantity" ? undefined : meaning;
   });
 }
 
-const deliveryFields: readonly ItemColumn[] = ["name", "sku", "product", "options", "quantity", "location"];
+const deliveryFields: readonly ItemField[] = ["name", "sku", "product", "options", "quantity", "location"];
 
 /**
  * Extends the user's column choices so that only `deliveryFields` are read: an empty heading turns a field off. A

@@ -3,9 +3,9 @@
  * a form that spreadsheets do not alter. When the file is imported again, the import uses that state to tell a person's
  * edits from later changes in the market. Texts are stored as fingerprints (short hashes), shown here in capitals:
  *
- *     v1:MARKET:id:priceMinor:quantity:supplied:NAME:SKU:…
+ *     v1:MARKET:id:priceMinor:quantity:netAdjustment:NAME:SKU:…
  *
- * `quantity` and `supplied` describe the stock at the location `default` (see `ExportedItem.stockAt`).
+ * `quantity` and `netAdjustment` describe the stock at the location `default` (see `StockAtExport`).
  *
  * An item's *terms of sale* are settings such as `maxPerOrder`. They are recorded in two ways:
  * - Each term in `fixedSaleTermColumns` always has a fingerprint. These follow the fingerprints of the `textFields`.
@@ -13,8 +13,8 @@
  *   value is "yes", the mark is the term's name, as in `hidden:v1:…`. For other values, the mark is `term=FINGERPRINT`.
  *
  * Format `v2` is written only for an item with `links` (a product or bundle components) or with `places` (its stocks at
- * locations other than `default`). It appends the fingerprints of the `linkColumns`, and `/LOCATION:quantity:supplied`
- * for each location.
+ * locations other than `default`). It appends the fingerprints of the `linkColumns`, and
+ * `/LOCATION:quantity:netAdjustment` for each location.
  */
 
 import { hash128 } from "../../../../lib/hash128.ts";
@@ -52,17 +52,19 @@ function termMark(term: string, termText: string | undefined): string | undefine
   return termText === "yes" ? term : `${term}=${fingerprint(termText)}`;
 }
 
+export interface StockAtExport {
+  /** The units that could be bought. */
+  readonly quantity: number;
+  /** The net units that restocks, edits and transfers had added. It shows whether the stock was adjusted since. */
+  readonly netAdjustment: number;
+}
+
 export interface ExportedItem {
   /** Whether the item was exported from this market. In another market, its id belongs to a different item. */
   isFrom(market: string): boolean;
   readonly id: number;
   readonly priceMinor: number;
-  /**
-   * The item's stock at this location when it was exported. `supplied` is the net number of units that restocks, edits
-   * and transfers had added by then (`netStockAdjustment`). It shows whether somebody has adjusted the stock since the
-   * export.
-   */
-  stockAt(location: string): { readonly quantity: number; readonly supplied: number };
+  stockAt(location: string): StockAtExport;
   /** Whether the item had available units at export time, not counting those at `locations` and `default`. */
   hadUnitsBesides(locations: readonly string[]): boolean;
   /** Whether the field had this text at export time. */
@@ -126,20 +128,20 @@ const locationStockPattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 /** Parses an `as exported` cell. Returns `undefined` if the cell is malformed, for example after an edit by hand. */
 export function parseExportedCell(cell: string): ExportedItem | undefined {
   const [marks = ""] = marksPattern.exec(cell) ?? [];
-  const [, version, marketFingerprint, id, priceMinor, quantity, supplied, texts, locationStocks = ""] =
+  const [, version, marketFingerprint, id, priceMinor, quantity, netAdjustment, texts, locationStocks = ""] =
     exportedCellPattern.exec(cell.slice(marks.length)) ?? [];
   if (texts === undefined) return undefined;
-  if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
+  if (![id, priceMinor, quantity, netAdjustment].every((number) => Number.isSafeInteger(Number(number))))
     return undefined;
   const fingerprints = texts.split(":");
   const omittedFieldCount = version === "1" ? linkColumns.length : 0;
   if (fingerprints.length !== fingerprintedFields.length - omittedFieldCount) return undefined;
   // The keys are the fingerprints of the locations' names.
-  const stockByLocation = new Map<string, { readonly quantity: number; readonly supplied: number }>();
+  const stockByLocation = new Map<string, StockAtExport>();
   for (const locationStock of locationStocks.split("/").slice(1)) {
-    const [, location, quantity, supplied] = locationStockPattern.exec(locationStock) ?? [];
+    const [, location, quantity, netAdjustment] = locationStockPattern.exec(locationStock) ?? [];
     if (location === undefined) return undefined;
-    stockByLocation.set(location, { quantity: Number(quantity), supplied: Number(supplied) });
+    stockByLocation.set(location, { quantity: Number(quantity), netAdjustment: Number(netAdjustment) });
   }
   return {
     isFrom: (market) => fingerprint(market) === marketFingerprint,
@@ -147,8 +149,8 @@ export function parseExportedCell(cell: string): ExportedItem | undefined {
     priceMinor: Number(priceMinor),
     stockAt: (location) =>
       location === defaultLocation
-        ? { quantity: Number(quantity), supplied: Number(supplied) }
-        : (stockByLocation.get(fingerprint(location)) ?? { quantity: 0, supplied: 0 }),
+        ? { quantity: Number(quantity), netAdjustment: Number(netAdjustment) }
+        : (stockByLocation.get(fingerprint(location)) ?? { quantity: 0, netAdjustment: 0 }),
     hadUnitsBesides(locations) {
       const excluded = new Set(locations.map(fingerprint));
       return [...stockByLocation].some(([location, stock]) => stock.quantity > 0 && !excluded.has(location));

@@ -1,14 +1,14 @@
 /**
  * Recognises which item field a column heading in an imported spreadsheet names. For example, `Qty`, `Stock On Hand`
- * and `unitsInStock` all name the quantity. In `ItemColumn` and `findColumnByName`, "column" means such a field.
+ * and `unitsInStock` all name the quantity.
  */
 import {
   allItemFields,
   canonicalHeading,
-  columnQualifiers,
-  type ItemColumn,
-  itemColumns,
-} from "./item-columns.ts";
+  headingQualifiers,
+  headingsByField,
+  type ItemField,
+} from "./item-fields.ts";
 
 /**
  * The ways in which a heading can match an item field, most certain first: its canonical name (`Quantity`), an alias
@@ -17,8 +17,7 @@ import {
 export const matchKinds = ["canonical", "alias", "qualified"] as const;
 
 export interface HeadingMeaning {
-  /** The item field that the heading names. */
-  readonly column: ItemColumn;
+  readonly field: ItemField;
   readonly match: (typeof matchKinds)[number];
 }
 
@@ -45,26 +44,28 @@ const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
 export const headingKey = (heading: string): string =>
   withoutSpaces(normalizeHeading(heading.slice(0, headingCharactersMax).replace(remarkPattern, " ")));
 
-const fieldsByName: ReadonlyMap<string, ItemColumn> = new Map(
-  allItemFields.flatMap((field) => itemColumns[field].map((name) => [withoutSpaces(name), field] as const)),
+const fieldsByName: ReadonlyMap<string, ItemField> = new Map(
+  allItemFields.flatMap((field) =>
+    headingsByField[field].map((name) => [withoutSpaces(name), field] as const),
+  ),
 );
 
 /** Finds the item field that has this name or alias. */
-export function findColumnByName(name: string): ItemColumn | undefined {
+export function findFieldByName(name: string): ItemField | undefined {
   return fieldsByName.get(withoutSpaces(normalizeHeading(name)));
 }
 
 const alternationPattern = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
 
 /**
- * For each field that has `columnQualifiers`, builds a pattern that matches one of its names with qualifying words
+ * For each field that has `headingQualifiers`, builds a pattern that matches one of its names with qualifying words
  * around it, as in `Current stock level`.
  */
-function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemColumn, RegExp])[] {
+function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemField, RegExp])[] {
   return allItemFields.flatMap((field) => {
-    const qualifiers = columnQualifiers[field];
+    const qualifiers = headingQualifiers[field];
     if (qualifiers === undefined) return [];
-    const names = itemColumns[field];
+    const names = headingsByField[field];
     // One name may qualify another, as in `Inventory Qty`.
     const words = [...qualifiers, ...names.filter((name) => !name.includes(" "))];
     // Allow at most four extra words. Without a limit the pattern could backtrack heavily, because names such as
@@ -86,11 +87,11 @@ export function createHeadingRecognizer(currency: string): (heading: string) => 
   return (heading) => {
     if (heading === "" || heading.length > headingCharactersMax) return undefined;
     const withoutRemarks = normalizeHeading(heading.replace(remarkPattern, " "));
-    const field = findColumnByName(heading) ?? findColumnByName(withoutRemarks);
+    const field = findFieldByName(heading) ?? findFieldByName(withoutRemarks);
     if (field !== undefined)
-      return { column: field, match: withoutRemarks === canonicalHeading(field) ? "canonical" : "alias" };
+      return { field, match: withoutRemarks === canonicalHeading(field) ? "canonical" : "alias" };
     const [qualifiedField] = patterns.find(([, one]) => one.test(withoutSpaces(withoutRemarks))) ?? [];
-    return qualifiedField && { column: qualifiedField, match: "qualified" };
+    return qualifiedField && { field: qualifiedField, match: "qualified" };
   };
 }
 
@@ -98,7 +99,7 @@ export function createHeadingRecognizer(currency: string): (heading: string) => 
  * Returns the bracketed remarks in a heading that are not part of the field's name. Such a remark may change what the
  * column's numbers mean.
  */
-export function headingRemarks(heading: string, field: ItemColumn): readonly string[] {
-  if (findColumnByName(heading) === field) return [];
+export function headingRemarks(heading: string, field: ItemField): readonly string[] {
+  if (findFieldByName(heading) === field) return [];
   return Array.from(heading.normalize("NFKC").matchAll(remarkPattern), ([, text = ""]) => text);
 }

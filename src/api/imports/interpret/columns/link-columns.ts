@@ -6,7 +6,7 @@
 import type { ItemLinks } from "../../../../market/items/item-links.ts";
 import { termNames } from "../../../../market/items/term-declarations.ts";
 import { type Pair, writePairs } from "../../cells/pair-list.ts";
-import { itemColumns } from "./item-columns.ts";
+import { canonicalHeading } from "./item-fields.ts";
 import { formatSaleTermCell } from "./term-columns.ts";
 
 export const linkColumns = ["product", "options", "productTerms", "uses"] as const;
@@ -31,7 +31,7 @@ export function formatLinkCell(column: LinkColumn, links: ItemLinks | undefined)
       return formatPairsCell(
         termNames.flatMap((term) => {
           const value = formatSaleTermCell(term, links?.product?.terms);
-          return value === undefined ? [] : [{ name: itemColumns[term][0], value }];
+          return value === undefined ? [] : [{ name: canonicalHeading(term), value }];
         }),
       );
     case "uses":

@@ -3,7 +3,7 @@
  * that can be bought. The shelf also has units that are held in carts, or committed (sold but not yet shipped).
  */
 import { normalizeHeading } from "./heading-meaning.ts";
-import { itemColumns } from "./item-columns.ts";
+import { canonicalHeading, headingsByField } from "./item-fields.ts";
 import { fixedSaleTermColumns } from "./term-columns.ts";
 
 /**
@@ -43,7 +43,7 @@ export function hasHeadingsOfOwnExport(headings: readonly string[]): boolean {
   const has = (wanted: string): boolean =>
     headings.some((one) => normalizeHeading(one) === normalizeHeading(wanted));
   return (
-    [...readOnlyStockHeadings, ...itemColumns.exported].some(has) ||
-    fixedSaleTermColumns.every((column) => has(itemColumns[column][0]))
+    [...readOnlyStockHeadings, ...headingsByField.exported].some(has) ||
+    fixedSaleTermColumns.every((column) => has(canonicalHeading(column)))
   );
 }

@@ -7,7 +7,7 @@ import { isDateCell, uncomputedFormula } from "../../cells/workbook-cells.ts";
 import { Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { parseExportedCell } from "./exported-item.ts";
-import type { ColumnCells } from "./item-columns.ts";
+import type { FieldTexts } from "./item-fields.ts";
 import { type ItemFileRow, optionsLabel, type RowCells, variantName } from "./item-row.ts";
 import { type RowFormat, type RowNumbers, readPricesAndLimits, readStocks } from "./row-numbers.ts";
 import { readTexts } from "./row-texts.ts";
@@ -15,7 +15,7 @@ import { columnRemedy } from "./user-column-mapping.ts";
 
 /**
  * Returns a finding if the row's texts or its cell `as exported` are unusable. Returns `undefined` if the row has
- * neither a name nor a sku. An invalid number or currency only sets the returned row's field `invalid`. The reason is
+ * neither a name nor a sku. An invalid number or currency only sets the returned row's `unreadableCell`. The reason is
  * that this error does not matter if the row matches no item, and the user has chosen to skip such rows.
  */
 export function readItemRow(
@@ -44,8 +44,9 @@ export function readItemRow(
   const quantityCells = [{ location, cell: cells.quantity ?? "" }, ...locationCells];
   const stocksOrProblem = readStocks(quantityCells, format, warn);
   const stocks = stocksOrProblem instanceof Finding ? {} : stocksOrProblem;
-  // `stocks.quantity` is the stock at the location `default`.
-  const isDefaultLocationNamed = stocks.quantity !== undefined && rowTexts.location !== undefined;
+  // Units without a location go to `default` too. Later checks ask about those units, but not if the row says
+  // `default`.
+  const isDefaultLocationNamed = stocks.quantityAtDefault !== undefined && rowTexts.location !== undefined;
   const invalid =
     otherCurrencyProblem(cells.currency, format) ??
     numbers.invalid ??
@@ -59,7 +60,7 @@ export function readItemRow(
     line,
     ...texts,
     ...row.identity,
-    ...(invalid !== undefined && { invalid: invalid.at(line) }),
+    ...(invalid !== undefined && { unreadableCell: invalid.at(line) }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
     ...(isDefaultLocationNamed && { isDefaultLocationNamed: true }),
@@ -86,7 +87,7 @@ function twoPricesProblem({ price, priceMinor }: RowNumbers): Finding | undefine
 
 /** Returns the terms of sale, such as limits and sale dates, as texts. A valid limit is written in plain digits. */
 function readSaleTerms(
-  cells: ColumnCells,
+  cells: FieldTexts,
   numbers: RowNumbers,
   warn: AddRowWarning,
 ): Partial<Record<TermName, string>> {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Finding } from "../../findings/finding.ts";
-import { openItemFile } from "../item-file.ts";
+import { openItemFile } from "../open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
   assert.ok(!(file instanceof Finding));
-  return collectRows(file).flatMap((row) => ("name" in row ? [row.terms] : []));
+  return (await collectRows(file)).flatMap((row) => ("name" in row ? [row.terms] : []));
 }
 
 const retiredTerms = { retired: "yes" };

@@ -8,7 +8,7 @@ import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { headingKey } from "./heading-meaning.ts";
-import type { ColumnCells } from "./item-columns.ts";
+import type { FieldTexts } from "./item-fields.ts";
 import { columnRemedy, type UserColumnMapping } from "./user-column-mapping.ts";
 
 interface RestrictionRule {
@@ -120,8 +120,8 @@ export function applyRestrictions(
   record: readonly string[],
   restrictions: readonly RestrictionColumn[],
   warn: AddRowWarning,
-): ColumnCells {
-  const cells: ColumnCells = {};
+): FieldTexts {
+  const cells: FieldTexts = {};
   for (const { columnIndex, heading, unrestricted, read } of restrictions) {
     const cell = record[columnIndex] ?? "";
     if (cell === "" || unrestricted.test(cell)) continue;

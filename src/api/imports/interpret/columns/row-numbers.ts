@@ -7,8 +7,8 @@ import { type DecimalMark, mayMeanCurrency, type NumberFormat, readNumber } from
 import { displayFormatOf, isDateCell, withoutNumberMarker } from "../../cells/workbook-cells.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import { type ColumnCells, canonicalHeading, type ItemColumn, numberColumns } from "./item-columns.ts";
-import type { ImportedLocationStock, ItemFileRow, RowCells } from "./item-row.ts";
+import { canonicalHeading, type FieldTexts, type ItemField, numberFields } from "./item-fields.ts";
+import { type ItemFileRow, type LocationQuantity, type RowCells, toRowStocks } from "./item-row.ts";
 
 /** How the prices and quantities of one file are read. `decimals` is the currency's number of decimal places. */
 export interface RowFormat {
@@ -27,15 +27,15 @@ export interface RowFormat {
 }
 
 /** A row's valid numbers by field, with prices in minor units. `invalid` is the error of the first invalid one. */
-export type RowNumbers = Partial<Record<ItemColumn, number>> & { invalid?: Finding };
+export type RowNumbers = Partial<Record<ItemField, number>> & { invalid?: Finding };
 
 /** A number, or the reason why a cell has none, such as "is negative". */
 type NumberOrReason = number | string;
 
 /** Reads all numbers of a row except its quantities. */
-export function readPricesAndLimits(cells: ColumnCells, format: RowFormat, warn: AddRowWarning): RowNumbers {
+export function readPricesAndLimits(cells: FieldTexts, format: RowFormat, warn: AddRowWarning): RowNumbers {
   const numbers: RowNumbers = {};
-  for (const field of numberColumns) {
+  for (const field of numberFields) {
     const cell = cells[field];
     if (!cell || field === "quantity") continue;
     const value =
@@ -74,8 +74,8 @@ export function readStocks(
   cells: RowCells["locationCells"],
   format: RowFormat,
   warn: AddRowWarning,
-): Pick<ItemFileRow, "quantity" | "stocks" | "locationsNotCarryingItem"> | Finding {
-  const stocks = new Map<string, ImportedLocationStock>();
+): Pick<ItemFileRow, "quantityAtDefault" | "stocksElsewhere" | "locationsNotCarryingItem"> | Finding {
+  const stocks = new Map<string, LocationQuantity>();
   const notCarrying = cells.filter(({ cell }) => notStockedPattern.test(cell)).map((at) => at.location);
   for (const { location, cell } of cells) {
     if (cell === "" || notStockedPattern.test(cell)) continue;
@@ -91,13 +91,10 @@ export function readStocks(
     const key = foldName(cleanName(location));
     if (stocks.has(key))
       return finding.invalidValue`The row has two quantities for ${{ location }}. Delete one.`;
-    stocks.set(key, { location: cleanName(location), quantity });
+    stocks.set(key, { location: key === defaultLocation ? key : cleanName(location), quantity });
   }
-  const quantity = stocks.get(defaultLocation)?.quantity;
-  stocks.delete(defaultLocation);
   return {
-    ...(quantity !== undefined && { quantity }),
-    ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
+    ...toRowStocks([...stocks.values()]),
     ...(notCarrying.length > 0 && { locationsNotCarryingItem: notCarrying }),
   };
 }

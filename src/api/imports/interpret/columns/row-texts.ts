@@ -6,7 +6,7 @@ import { shortenText, toSingleLine } from "../../cells/fitted-text.ts";
 import { withoutNumberMarker } from "../../cells/workbook-cells.ts";
 import { Finding, finding, type Phrase, phrase } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import { type ColumnCells, canonicalHeading } from "./item-columns.ts";
+import { canonicalHeading, type FieldTexts } from "./item-fields.ts";
 
 /** Maximum length of a text cell, far above what an item can have. It bounds the size of bulk lookups. */
 export const textCharactersMax = 1_000;
@@ -15,12 +15,12 @@ export const textCharactersMax = 1_000;
 const pairCharactersMax = 20_000;
 
 const pairFields = ["options", "productTerms", "uses"] as const;
-const textFields = ["name", "sku", "title", "topic", "product", "location", ...pairFields] as const;
+const textFields = ["name", "sku", "description", "category", "product", "location", ...pairFields] as const;
 type TextField = (typeof textFields)[number];
 type RowTexts = Partial<Record<TextField, string>>;
 
 /** Returns the texts of the filled cells, or the error of the first unusable one. */
-export function readTexts(cells: ColumnCells, warn: AddRowWarning): RowTexts | Finding {
+export function readTexts(cells: FieldTexts, warn: AddRowWarning): RowTexts | Finding {
   const texts: RowTexts = {};
   for (const field of textFields) {
     const cell = withoutNumberMarker(cells[field] ?? "");
@@ -33,8 +33,8 @@ export function readTexts(cells: ColumnCells, warn: AddRowWarning): RowTexts | F
 }
 
 function readText(field: TextField, wholeCell: string, warn: AddRowWarning): string | Finding {
-  // The description (`title`) and the category (`topic`) identify nothing, so cutting them is harmless.
-  const mayBeShortened = field === "title" || field === "topic";
+  // The description and the category identify nothing, so cutting them is harmless.
+  const mayBeShortened = field === "description" || field === "category";
   const cell = mayBeShortened ? wholeCell.slice(0, textCharactersMax) : wholeCell;
   const heading = canonicalHeading(field);
   const problem = formulaProblem(heading, cell);
@@ -45,7 +45,7 @@ function readText(field: TextField, wholeCell: string, warn: AddRowWarning): str
   if (toSingleLine(cell) !== cell)
     warn(finding.adjustedValue`Line breaks and tabs in the ${heading} are read as spaces.`);
   const text = cellText(cell).normalize("NFC");
-  const kept = mayBeShortened ? shortenWithWarning(text, field, warn) : text;
+  const kept = mayBeShortened ? shortenWithWarning(text, heading, warn) : text;
   if (corruptedTextPattern.test(kept))
     return finding.damagedValue`${describeCell(heading, cell)} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
   return kept;

@@ -156,30 +156,28 @@ export const suggestsQuantity: HeadingTest = (heading) =>
   !isBinHeading(heading);
 
 /**
- * Returns what each heading means in a stock file. A meaning's `column` is the item field that the heading names.
- * `meanings` has what each heading would mean in any other file. `userMapping` has the heading that the user has chosen
- * for an item field, or "" if the user wants that field not to be read.
+ * Returns what each heading means in a stock file. `meanings` has what each heading would mean in any other file.
+ * `userMapping` has the heading that the user has chosen for an item field, or "" if the user wants that field not to
+ * be read.
  *
  * The result differs from `meanings` in these ways:
  * - At most one column has the meaning `quantity`. This choice is provisional, and is enough to find the header row.
  *   The cells below the header later decide which column is read.
  * - If no column identifies the items, an item code such as `Material No` is read as the sku.
- * - If there is no item code either, the description (the field `title`) is read as the name.
+ * - If there is no item code either, the description is read as the name.
  */
 export function meaningsInStockFile(
   headings: readonly string[],
   meanings: readonly (HeadingMeaning | undefined)[],
   userMapping: UserColumnMapping,
 ): (HeadingMeaning | undefined)[] {
-  let quantityIndex = meanings.findIndex((meaning) => meaning?.column === "quantity");
+  let quantityIndex = meanings.findIndex((meaning) => meaning?.field === "quantity");
   const hasQuantityPerLocation = headings.some(parseLocationHeading);
   if (quantityIndex < 0 && !hasQuantityPerLocation)
     quantityIndex = headings.findIndex(
       (heading, i) => meanings[i] === undefined && suggestsQuantity(heading),
     );
-  const hasItemColumn = meanings.some((meaning) =>
-    ["name", "sku", "product"].includes(meaning?.column ?? ""),
-  );
+  const hasItemColumn = meanings.some((meaning) => ["name", "sku", "product"].includes(meaning?.field ?? ""));
   const userChoseNameColumn = Boolean(userMapping.get("name"));
   const userChoseSkuColumn = Boolean(userMapping.get("sku"));
   const userChoseOrDisabledSku = userMapping.has("sku");
@@ -190,9 +188,9 @@ export function meaningsInStockFile(
   return meanings.map((meaning, i) => {
     // `match` says how certain a meaning is. The quantity and the item code are only guesses, so they get the least
     // certain value, `qualified`.
-    if (i === quantityIndex) return { column: "quantity", match: "qualified" };
-    if (i === codeIndex) return { column: "sku", match: "qualified" };
-    if (meaning?.column === "title" && needsName) return { ...meaning, column: "name" };
-    return meaning?.column === "quantity" ? undefined : meaning;
+    if (i === quantityIndex) return { field: "quantity", match: "qualified" };
+    if (i === codeIndex) return { field: "sku", match: "qualified" };
+    if (meaning?.field === "description" && needsName) return { ...meaning, field: "name" };
+    return meaning?.field === "quantity" ? undefined : meaning;
   });
 }

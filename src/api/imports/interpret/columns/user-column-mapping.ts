@@ -6,23 +6,23 @@
 
 import type { Phrase } from "../../findings/finding.ts";
 import { remedy } from "../../findings/remedies.ts";
-import { findColumnByName, normalizeHeading } from "./heading-meaning.ts";
-import { allItemFields, canonicalHeading, type ItemColumn } from "./item-columns.ts";
+import { findFieldByName, normalizeHeading } from "./heading-meaning.ts";
+import { allItemFields, canonicalHeading, type ItemField } from "./item-fields.ts";
 
 /**
  * Maps an item field to the heading, or the 1-based column number, that the user chose for it. An empty string means
  * that the field is not imported, whatever the headings say.
  */
-export type UserColumnMapping = ReadonlyMap<ItemColumn, string>;
+export type UserColumnMapping = ReadonlyMap<ItemField, string>;
 
 /** Returns the field's name as it is typed on the command line, such as `max-per-order`. */
-export const columnOptionName = (field: ItemColumn): string => canonicalHeading(field).replaceAll(" ", "-");
+export const columnOptionName = (field: ItemField): string => canonicalHeading(field).replaceAll(" ", "-");
 
 /**
  * Proposes to read the field from the column with this heading or 1-based number. An empty `heading` proposes not to
  * read the field. Without `heading`, the browser asks the user for one.
  */
-export function columnRemedy(field: ItemColumn, heading?: string | number): Phrase {
+export function columnRemedy(field: ItemField, heading?: string | number): Phrase {
   const name = columnOptionName(field);
   const flag = `--column ${name}=${JSON.stringify(heading ?? "HEADING")}`;
   const label = remedyLabel(canonicalHeading(field), heading);
@@ -37,7 +37,7 @@ function remedyLabel(fieldName: string, heading: string | number | undefined): s
 }
 
 /** Like `columnRemedy`, for the column at `columnIndex`. It gives the column's number if the heading is not unique. */
-export function columnRemedyAt(field: ItemColumn, columnIndex: number, headings: readonly string[]): Phrase {
+export function columnRemedyAt(field: ItemField, columnIndex: number, headings: readonly string[]): Phrase {
   const heading = headings[columnIndex] ?? "";
   return columnRemedy(field, findHeadingIndexes(heading, headings).length === 1 ? heading : columnIndex + 1);
 }
@@ -47,10 +47,10 @@ export function columnRemedyAt(field: ItemColumn, columnIndex: number, headings:
  * parameter's name, `column`, so that the command line can put `--` before it.
  */
 export function parseUserColumnMapping(texts: readonly string[]): UserColumnMapping | string {
-  const mapping = new Map<ItemColumn, string>();
+  const mapping = new Map<ItemField, string>();
   for (const text of texts) {
     const [, name = "", heading = ""] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
-    const field = findColumnByName(name);
+    const field = findFieldByName(name);
     if (field === undefined) {
       const known = allItemFields.map(columnOptionName).join(", ");
       return `column must be NAME=HEADING, such as price="Regular price", where NAME is one of ${known}; got ${JSON.stringify(text.slice(0, 60))}`;

@@ -26,7 +26,7 @@ const harmlessShopHeadings =
 
 export class YesNoColumnDetector {
   readonly #headings: readonly string[];
-  readonly #isShopFile: boolean;
+  readonly #isWrittenByProgram: boolean;
   /**
    * The columns that have contained only yes and no so far, by index. Each keeps up to two distinct values, which is
    * enough for `#isYesNoColumn` to tell whether all its cells are the same.
@@ -35,18 +35,19 @@ export class YesNoColumnDetector {
 
   /**
    * `restrictions` are the columns that are known to restrict an item's sale. They are skipped here, because they have
-   * their own warnings. `isShopFile` says whether a shop platform, such as Shopify, exported the file.
+   * their own warnings. `isWrittenByProgram` is true for the file of a shop platform or of a program for shipping
+   * labels. Such programs write many harmless yes/no columns.
    */
   constructor(
     headings: readonly string[],
     restrictions: readonly { readonly columnIndex: number }[],
-    isShopFile: boolean,
+    { isWrittenByProgram }: { readonly isWrittenByProgram: boolean },
   ) {
     this.#headings = headings;
-    this.#isShopFile = isShopFile;
+    this.#isWrittenByProgram = isWrittenByProgram;
     for (const [columnIndex, heading] of headings.entries()) {
       // `readOnlyStockHeadings` are the stock columns of Bazaar's own export. Their 0 and 1 are numbers of units.
-      const isHarmless = isShopFile
+      const isHarmless = isWrittenByProgram
         ? harmlessShopHeadings.test(heading)
         : readOnlyStockHeadings.some((one) => one === heading);
       if (!isHarmless) this.#candidates.set(columnIndex, new Set());
@@ -73,7 +74,7 @@ export class YesNoColumnDetector {
     // Shop platforms fill unused numeric columns with 0 or 1, so a column with only one such value is not a yes/no
     // column.
     const hasOnlyOneNumber = second === undefined && /^\d/.test(first);
-    return !(this.#isShopFile && hasOnlyOneNumber);
+    return !(this.#isWrittenByProgram && hasOnlyOneNumber);
   }
 
   /** Returns the headings of the yes/no columns that are ignored. */

@@ -20,7 +20,7 @@ import { saysNoPattern } from "../../cells/yes-no.ts";
 import { Finding, finding, phrase } from "../../findings/finding.ts";
 import { type Job, unanswered } from "../../findings/job.ts";
 import { WarningCollector } from "../../findings/warning-collector.ts";
-import { dataRecords, recordProblem, yieldPoint } from "../../read/data-records.ts";
+import { dataRecords, recordProblem } from "../../read/data-records.ts";
 import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
 import { findHeadingRow, type HeadingRow } from "../../read/heading-row.ts";
 import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../../read/hidden-parts.ts";
@@ -199,21 +199,14 @@ export async function readParcelFile(
 ): Promise<ParcelFile | Finding> {
   const found = await findTable(file, parcelTables, { job });
   if (found instanceof Finding) return found;
-  const { bytes, encoding, header, sheet } = found;
+  const { encoding, header, sheet } = found;
   const { headings } = header;
   const statuses = findStatusColumns(headings);
   // The detector finds the columns that have only yes and no. If such a column is not read, the user gets a warning,
-  // because the column may say which parcels leave. The detector is more lenient with a shop platform's export. Label
-  // programs write harmless yes/no columns just as shop platforms do, so this file is treated like such an export.
-  const isLikeShopFile = true;
-  const yesNoColumns = new YesNoColumnDetector(headings, statuses, isLikeShopFile);
+  // because the column may say which parcels leave.
+  const yesNoColumns = new YesNoColumnDetector(headings, statuses, { isWrittenByProgram: true });
   const records: TableRecord[] = [];
-  for (const record of dataRecords(bytes, encoding, header)) {
-    // A `yieldPoint` is not a row. It asks the reader to let the event loop run.
-    if (record === yieldPoint) {
-      await setImmediate();
-      continue;
-    }
+  for await (const record of dataRecords(found)) {
     if (records.length === parcelRowsMax)
       return finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
     records.push(record);

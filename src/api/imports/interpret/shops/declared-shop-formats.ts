@@ -6,7 +6,7 @@
  * differ in their *options*, such as `Size`. `ShopFormat` and `RowLayout` describe all fields. In short:
  *
  * - `requiredHeadings` identify the platform. A file needs all of them. `"a|b"` means either `a` or `b`.
- * - `columns` gives the possible headings of each item field. `title` is the description, and `topic` the category.
+ * - `columns` gives the possible headings of each item field.
  * - `translations` gives other spellings of a heading. `#` stands for a number.
  * - `handle` names the column whose cell, such as `blue-shirt`, is the same in all rows of one product. Set `hasNoIds`
  *   if the export has neither such a column nor ids.
@@ -29,7 +29,7 @@
  */
 
 import { saysNoPattern } from "../../cells/yes-no.ts";
-import type { ItemColumn } from "../columns/item-columns.ts";
+import type { ItemField } from "../columns/item-fields.ts";
 import { GroupedRowReader } from "./grouped-row-reader.ts";
 import type { RowLayout } from "./row-layout.ts";
 import { requiresShippingFromType, type ShopFormat } from "./shop-format.ts";
@@ -45,7 +45,7 @@ interface ShopDeclaration
   /** Matches a remark that is ignored when a column is identified, such as the location in `Price [Main Street]`. */
   readonly removedFromHeadings?: RegExp;
   /** By item field, the part of a cell that is not read, such as `;Sale` in the list of categories `Mugs;Sale`. */
-  readonly removedFromCells?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
+  readonly removedFromCells?: Readonly<Partial<Record<ItemField, RegExp>>>;
 }
 
 /** Turns a declaration into the `ShopFormat` that the import uses. */
@@ -94,7 +94,7 @@ const shopDeclarations: readonly ShopDeclaration[] = [
     name: "etsy",
     hasNoIds: true,
     requiredHeadings: ["Title", "Currency code", "Materials", "Image1"],
-    columns: { name: ["Title"], title: ["Description"] },
+    columns: { name: ["Title"], description: ["Description"] },
     // An Etsy listing with variations has several comma-separated skus in one cell. Ignore such a cell.
     removedFromCells: { sku: /^.*,.*/s },
     declaresVariants: [filled, "Variation 1 values"],
@@ -104,12 +104,12 @@ const shopDeclarations: readonly ShopDeclaration[] = [
     requiredHeadings: ["handleId|handle", "fieldType", "name"],
     columns: {
       name: ["name"],
-      title: ["description", "plainDescription"],
-      topic: ["collection", "categorySlugs"],
+      description: ["description", "plainDescription"],
+      category: ["collection", "categorySlugs"],
       quantity: ["inventory"],
     },
     translations: { "productOptionDescription#": ["productOptionChoices#"] },
-    removedFromCells: { topic: /;.*/s },
+    removedFromCells: { category: /;.*/s },
     handle: ["handleId", "handle"],
     isProduct: [/^product$/i, "fieldType"],
     options: numberedOptionHeadings("productOptionName#", "productOptionDescription#"),
@@ -124,13 +124,13 @@ const shopDeclarations: readonly ShopDeclaration[] = [
     columns: {
       name: ["Title"],
       sku: ["SKU"],
-      title: ["Description"],
-      topic: ["Categories"],
+      description: ["Description"],
+      category: ["Categories"],
       price: ["Price"],
       requiresShipping: ["Requires shipping", "Product Type [Non Editable]"],
     },
     // Only the first category is read, without its leading slash: `/mugs, /sale` becomes `mugs`.
-    removedFromCells: { topic: /^\/|,.*/gs },
+    removedFromCells: { category: /^\/|,.*/gs },
     handle: ["Product ID [Non Editable]"],
     options: numberedOptionHeadings("Option Name #", "Option Value #"),
     discounts: ["Sale Price"],
@@ -163,7 +163,7 @@ const shopDeclarations: readonly ShopDeclaration[] = [
       price: ["Price"],
       requiresShipping: ["Requires shipping", "Product Type"],
     },
-    removedFromCells: { topic: /;.*/s, price: /^\[FIXED\]/ },
+    removedFromCells: { category: /;.*/s, price: /^\[FIXED\]/ },
     handle: ["Product ID"],
     isChild: [/^sku$/i, "Item Type"],
     isProduct: [/^product$/i, "Item Type"],
@@ -178,7 +178,7 @@ const shopDeclarations: readonly ShopDeclaration[] = [
   {
     name: "lightspeed",
     requiredHeadings: ["handle", "variant_option_one_name", "retail_price"],
-    columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
+    columns: { name: ["name"], category: ["product_category", "type"], price: ["retail_price"] },
     locationHeading: /^inventory[_ ](.+)$/i,
     handle: ["handle"],
     options: numberedOptionHeadings("variant_option_#_name", "variant_option_#_value", [

@@ -14,22 +14,21 @@
  * a *generic table*, which is any other spreadsheet. An export usually groups by a *handle*, such as `blue-shirt`.
  *
  * Each row arrives in two forms: `cellUnder(...headings)` looks up a cell by heading, and `cells` by item field.
- * In a returned item, `cells` override those of the row, and `id` tells the file's items apart. The parts of an id are
- * joined by line breaks. An empty id means that the sku alone identifies the item.
+ * In a returned item, `id` tells the file's items apart. It is empty if the sku alone identifies the item.
  */
 
-import { saysNoPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import { untrackedStockWarning } from "../columns/row-numbers.ts";
 import {
   createMembershipFinder,
   type MembershipFinder,
   type Product,
   ProductIndex,
+  type VariantSummary,
 } from "./product-index.ts";
-import { guessRoleOfRow, holdsSharedStock } from "./product-row.ts";
+import { meansUntracked, type ProductRowRole, roleOfProductRow } from "./product-row.ts";
 import {
   findSkipReason,
   isGenericTable,
@@ -40,6 +39,7 @@ import {
 import {
   ambiguousParentRow,
   type CellByHeading,
+  composeId,
   missingProductWarning,
   poolCells,
   poolWarning,
@@ -50,6 +50,17 @@ import {
   warnAboutIgnoredPrice,
 } from "./shop-format.ts";
 import { buildVariantItem } from "./variant-item.ts";
+
+/** A row, with what the first pass has learned about its product. */
+interface RowOfProduct {
+  readonly cellUnder: CellByHeading;
+  readonly cells: FieldTexts;
+  /** The normalized handle or name by which the row refers to its product. */
+  readonly key: string;
+  readonly product: Product;
+  /** The cell that says how the shop counts the item's stock, or "". */
+  readonly stockTracking: string;
+}
 
 export class GroupedRowReader implements ShopReader {
   readonly #layout: RowLayout;
@@ -63,20 +74,19 @@ export class GroupedRowReader implements ShopReader {
   }
 
   /** Collects the products. It is called for all rows before the first call of `readItem`. */
-  prescan(cellUnder: CellByHeading, cells: ColumnCells): void {
+  prescan(cellUnder: CellByHeading, cells: FieldTexts): void {
     if (findSkipReason(cellUnder, this.#layout) === undefined) this.#products.addRow(cellUnder, cells);
   }
 
-  readItem(cellUnder: CellByHeading, givenCells: ColumnCells, warn: AddRowWarning): ShopItem | SkipReason {
+  readItem(cellUnder: CellByHeading, givenCells: FieldTexts, warn: AddRowWarning): ShopItem | SkipReason {
     const layout = this.#layout;
     const skipReason = findSkipReason(cellUnder, layout);
     if (skipReason !== undefined) return skipReason;
     warnAboutIgnoredPrice(cellUnder, warn, ...(layout.discounts ?? []));
 
-    // `key` is the text by which the row refers to its product.
-    // A child is a row that names its parent row, or that the platform marks as a variant.
-    const { key, isChild, isVariant } = this.#findMembership(cellUnder, givenCells);
-    if (isChild && this.#products.isAmbiguous(key))
+    // A row is a variant if it has options, such as a size, or if it points to another row as its parent.
+    const { key, hasParent, isVariant } = this.#findMembership(cellUnder, givenCells);
+    if (hasParent && this.#products.isAmbiguous(key))
       return ambiguousParentRow(cellUnder(...(layout.parent ?? [])), { exampleId: "12" });
     const product = this.#products.productWithKey(key);
 
@@ -85,69 +95,73 @@ export class GroupedRowReader implements ShopReader {
     if (isUntracked) warn(untrackedStockWarning);
     const cells = isUntracked ? { ...givenCells, quantity: "" } : givenCells;
 
-    // A row that stands alone is a plain item. Its options, such as a size, only help to find the item in the market.
-    const options = readRowOptions(cellUnder, layout);
+    // A row without a product is a plain item. Its options, such as a size, only help to find the item in the market.
+    const plainItem = { id: "", cells, options: readRowOptions(cellUnder, layout) };
     if (product === undefined) {
       if (isVariant) warn(missingProductWarning);
-      return { id: "", cells, options };
+      return plainItem;
     }
-    if (isVariant) {
-      const standsAlone = isGenericTable(layout) && !this.#products.hasSeveralRows(key);
-      if (standsAlone) return { id: product.id, cells, options };
-      return this.#readVariant(cellUnder, cells, product, stockTracking, warn);
+    const row = { cellUnder, cells, key, product, stockTracking };
+    if (!isVariant) {
+      // A row without a name is not a product's row. It may be just a sku with its quantity.
+      return cells.name ? this.#readProductRow(row, warn) : plainItem;
     }
-    // A row with neither options nor a name also stands alone. It may be just a sku with its quantity.
-    if (!cells.name) return { id: "", cells, options };
-
-    const variants = this.#products.variantsOf(product);
-    if (variants.length === 0) return this.#readProductWithoutVariants(cellUnder, cells, product, key, warn);
-
-    // What remains is a product row. In a generic table, it might instead be an item: a shirt without a size.
-    // Such a doubtful row is passed on with a guess, and is settled when the rows are matched to the market's items.
-    const guess = isGenericTable(layout) ? guessRoleOfRow(product, variants) : undefined;
-    // The second line break keeps this id apart from the ids of the variants.
-    if (guess) return { id: `${key}\n\n${cells.sku}`, codeIfNameTaken: "", cells, possibleProductRow: guess };
-    if (isUntracked || !holdsSharedStock(product, variants, stockTracking)) return productRowSkipReason;
-    warn(poolWarning);
-    // `poolCells` overrides only the price and `retired`, so the pool keeps the row's quantity.
-    return { id: product.id, cells: poolCells, isPool: true };
+    // In a generic table, a `Cap` that is listed in only one size is not made into a product with a single variant.
+    const isOnlyRow = isGenericTable(layout) && !this.#products.hasSeveralRows(key);
+    return isOnlyRow ? { ...plainItem, id: product.id } : this.#readVariant(row, warn);
   }
 
-  #readVariant(
-    cellUnder: CellByHeading,
-    cells: ColumnCells,
-    product: Product,
-    stockTracking: string,
-    warn: AddRowWarning,
-  ): ShopItem {
-    const layout = this.#layout;
-    if (isGenericTable(layout)) warn(finding.adjustedValue`The row is read as a variant of its product.`);
+  #readVariant(row: RowOfProduct, warn: AddRowWarning): ShopItem {
+    const { cellUnder, cells, product } = row;
+    if (isGenericTable(this.#layout))
+      warn(finding.adjustedValue`The row is read as a variant of its product.`);
     const variants = this.#products.variantsOf(product);
-    const guess = isGenericTable(layout) ? guessRoleOfRow(product, variants) : undefined;
-    // A doubtful product row is never a pool. The variant inherits its price only if it is guessed to be the product.
-    if (guess)
-      return buildVariantItem(cellUnder, cells, layout, { ...product, hasOwnRow: guess.isProduct }, false);
-    const usesPool = holdsSharedStock(product, variants, stockTracking) && !meansUntracked(stockTracking);
-    return buildVariantItem(cellUnder, cells, layout, product, usesPool);
+    const role = product.hasOwnRow && variants ? this.#roleOfProductRow(row, variants) : undefined;
+    // A variant inherits blank cells, such as its price, from the product row, unless that row seems to be an item.
+    const hasProductRow = role?.kind === "doubtful" ? role.isProduct : product.hasOwnRow;
+    const usesPool = role?.kind === "pool";
+    return buildVariantItem(cellUnder, cells, this.#layout, product, { hasProductRow, usesPool });
+  }
+
+  #readProductRow(row: RowOfProduct, warn: AddRowWarning): ShopItem | SkipReason {
+    const { cells, key, product } = row;
+    const variants = this.#products.variantsOf(product);
+    if (variants === undefined) return this.#readProductWithoutVariants(row, warn);
+    const role = this.#roleOfProductRow(row, variants);
+    switch (role.kind) {
+      case "product":
+        return productRowSkipReason;
+      case "pool":
+        warn(poolWarning);
+        // `poolCells` overrides only the price and `retired`, so the pool keeps the row's quantity.
+        return { id: product.id, cells: poolCells, isPool: true };
+      case "doubtful": {
+        // The row may be an item: a shirt without a size. That is settled when it is matched to the market's items.
+        const possibleProductRow = { variantRows: variants.count, isProduct: role.isProduct };
+        // The empty part keeps this id apart from the ids of the variants.
+        return { ...withInternalId(composeId(key, "", cells.sku)), cells, possibleProductRow };
+      }
+    }
   }
 
   #readProductWithoutVariants(
-    cellUnder: CellByHeading,
-    cells: ColumnCells,
-    product: Product,
-    key: string,
+    { cellUnder, cells, key, product }: RowOfProduct,
     warn: AddRowWarning,
   ): ShopItem {
     if (matchesCondition(cellUnder, this.#layout.declaresVariants))
       warn(finding.adjustedValue`The file has no rows for the product's variants, so it becomes one item.`);
     const hasHandle = cellUnder(...(this.#layout.handle ?? [])) !== "";
-    if (hasHandle) return { id: product.id, cells };
     // Without a handle, the id needs both the name (`key`) and the sku, because two items may share either one.
-    // This id is not meant for people. The empty `codeIfNameTaken` keeps it from being appended to a duplicate name.
-    return { id: `${key}\n${cells.sku}`, codeIfNameTaken: "", cells };
+    return hasHandle ? { id: product.id, cells } : { ...withInternalId(composeId(key, cells.sku)), cells };
+  }
+
+  #roleOfProductRow({ product, stockTracking }: RowOfProduct, variants: VariantSummary): ProductRowRole {
+    return roleOfProductRow(product.cells, variants, {
+      isShopExport: !isGenericTable(this.#layout),
+      stockTracking,
+    });
   }
 }
 
-/** Whether a cell under a heading such as `Inventory Tracking` says that the shop does not count the item's stock. */
-const meansUntracked = (stockTracking: string): boolean =>
-  saysNoPattern.test(stockTracking) || /^none$/i.test(stockTracking);
+/** An item's id is normally appended to its name if that name is taken. An id that is not meant for people is not. */
+const withInternalId = (id: string): ShopItem => ({ id, codeIfNameTaken: "" });

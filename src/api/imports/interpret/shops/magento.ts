@@ -3,8 +3,7 @@
  * `sku=A,size=S|sku=B,size=M`, and each variant also has its own row. A row with a store view is only a translation of
  * another row.
  *
- * `cellUnder` gives the cell of a row under the first of the given headings that the file has. `cells` has the row by
- * item field, where `title` is the description and `topic` the category. In `requiredHeadings`, `|` means "or".
+ * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
  */
 import type { Pair } from "../../cells/pair-list.ts";
 import { finding } from "../../findings/finding.ts";
@@ -88,8 +87,8 @@ export const magentoCatalog: ShopFormat = {
   columns: {
     name: ["name"],
     sku: ["sku"],
-    title: ["description", "short_description"],
-    topic: ["categories"],
+    description: ["description", "short_description"],
+    category: ["categories"],
     price: ["price"],
     quantity: ["qty"],
     retired: ["product_online"],
@@ -97,7 +96,7 @@ export const magentoCatalog: ShopFormat = {
   },
   cellConverters: {
     // Takes the last part of the first category path: `Default/Men/Tops,Default/Sale` gives `Tops`.
-    topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
+    category: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
     quantity: zeroIfOutOfStock("is_in_stock"),
     retired: retiredCellConverter({ active: [1], retired: [0, 2] }),
     requiresShipping: requiresShippingFromType,

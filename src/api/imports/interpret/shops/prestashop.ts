@@ -2,8 +2,7 @@
  * Reads PrestaShop's product files: its import template, and the export of its product list. Neither contains variants
  * (PrestaShop's "combinations").
  *
- * `cellUnder` gives the cell of a row under the first of the given headings that the file has. The keys of `columns`
- * are item fields, where `title` is the description and `topic` the category. In `requiredHeadings`, `|` means "or".
+ * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
  */
 import { retiredCellConverter, type ShopFormat, warnAboutIgnoredPrice } from "./shop-format.ts";
 
@@ -18,14 +17,14 @@ export const prestaShop: ShopFormat = {
   columns: {
     name: ["Name"],
     sku: ["Reference"],
-    title: ["Description", "Summary", "Short description"],
-    topic: ["Categories (x,y,z...)", "Category"],
+    description: ["Description", "Summary", "Short description"],
+    category: ["Categories (x,y,z...)", "Category"],
     price: priceHeadings,
     quantity: ["Quantity"],
     retired: ["Active (0/1)"],
   },
   cellConverters: {
-    topic: (cell) => (cell.split(/[,;]/, 1)[0] ?? "").trim(),
+    category: (cell) => (cell.split(/[,;]/, 1)[0] ?? "").trim(),
     retired: retiredCellConverter({ active: [1], retired: [0] }),
   },
   // PrestaShop exports more decimals than it displays, so the import rounds them to those of the currency.

@@ -9,10 +9,11 @@
  * a row's cell under the first of the given headings that the file has. `cells` has the row's cells by item field.
  */
 
+import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { toSingleLine } from "../../cells/fitted-text.ts";
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
 import { nameKey } from "../columns/exported-item.ts";
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import { isGenericTable, matchesCondition, type RowLayout, readRowOptions } from "./row-layout.ts";
 import { type CellByHeading, parseIntegerCell } from "./shop-format.ts";
 
@@ -22,7 +23,7 @@ export interface Product {
   readonly id: string;
   /** All keys by which other rows may refer to this product. */
   readonly keys: readonly string[];
-  readonly cells: ColumnCells;
+  readonly cells: FieldTexts;
   readonly optionNames: readonly string[];
   /** The cell that says how the platform tracks the product's stock. */
   readonly stockTracking: string;
@@ -30,33 +31,36 @@ export interface Product {
   readonly hasOwnRow: boolean;
 }
 
-/** A summary of the variant rows that refer to a product by the same key. */
+/** A summary of a product's variant rows. */
 export interface VariantSummary {
   count: number;
   /** The sum of the variants' quantities. It is `NaN` if a quantity is not a number. */
   units: number;
   someHasQuantity: boolean;
   someLacksPrice: boolean;
-  /** Whether some variant depends on a row for its product, because it is a child (see `Membership`) or has no name. */
-  someIsChildOrNameless: boolean;
-  /** Collected only in generic tables. */
-  readonly skus: Set<string>;
+  /**
+   * Whether a variant deliberately refers to the product's own row, and does not merely have the same name. It does so
+   * if it names a parent, leaves its own name blank, or refers to or repeats that row's sku or id.
+   */
+  someRefersToProductRow: boolean;
 }
 
 /** How one row belongs to a product. */
 interface Membership {
   readonly key: string;
-  /** A *child* names its product under `Parent`, or the layout marks it as a variant of the product above it. */
-  readonly isChild: boolean;
-  /** Whether the row is a child or has options. */
+  /**
+   * Whether the row points to another row as its parent: by a cell under `Parent`, or by a row type such as "variant".
+   */
+  readonly hasParent: boolean;
+  /** Whether the row has a parent, or options such as a size. */
   readonly isVariant: boolean;
 }
 
-export type MembershipFinder = (cellUnder: CellByHeading, cells: ColumnCells) => Membership;
+export type MembershipFinder = (cellUnder: CellByHeading, cells: FieldTexts) => Membership;
 
 export const toProductKey = (text: string): string => nameKey(toSingleLine(text));
 
-export const hasPrice = ({ price, priceMinor }: ColumnCells): boolean => Boolean(price || priceMinor);
+export const hasPrice = ({ price, priceMinor }: FieldTexts): boolean => Boolean(price || priceMinor);
 
 /**
  * Returns a function that tells to which product a row belongs. Call it for each row in the file's order, because a row
@@ -67,12 +71,12 @@ export function createMembershipFinder(layout: RowLayout): MembershipFinder {
   return (cellUnder, { name = "" }) => {
     // A `0` under `Parent` means that the row has no parent.
     const parent = stripIdDecimals(cellUnder(...(layout.parent ?? []))).replace(/^0$/, "");
-    const isChild = parent !== "" || matchesCondition(cellUnder, layout.isChild);
-    // A child refers to its product by its cell under `Parent`. Any other row uses its handle, or else its name.
-    const reference = isChild ? parent : cellUnder(...(layout.handle ?? [])) || name;
+    const hasParent = parent !== "" || matchesCondition(cellUnder, layout.isChild);
+    // A row without a parent refers to its product by its handle, or else by its name.
+    const reference = hasParent ? parent : cellUnder(...(layout.handle ?? [])) || name;
     const key = toProductKey(reference) || previousKey;
     previousKey = key;
-    return { key, isChild, isVariant: isChild || readRowOptions(cellUnder, layout).length > 0 };
+    return { key, hasParent, isVariant: hasParent || readRowOptions(cellUnder, layout).length > 0 };
   };
 }
 
@@ -80,7 +84,7 @@ export class ProductIndex {
   readonly #layout: RowLayout;
   readonly #findMembership: MembershipFinder;
   readonly #productByKey = new Map<string, Product>();
-  readonly #variantsByKey = new Map<string, VariantSummary>();
+  readonly #variantsByKey = new Map<string, VariantSummary & { readonly skus: Set<string> }>();
   readonly #keysOfSeveralRows = new Set<string>();
   readonly #keysOfSeveralProducts = new Set<string>();
 
@@ -90,17 +94,17 @@ export class ProductIndex {
   }
 
   /** Call this for each row, in the file's order. */
-  addRow(cellUnder: CellByHeading, cells: ColumnCells): void {
-    const { key, isChild, isVariant } = this.#findMembership(cellUnder, cells);
-    if (isVariant) this.#addVariant(key, cells, isChild);
+  addRow(cellUnder: CellByHeading, cells: FieldTexts): void {
+    const { key, hasParent, isVariant } = this.#findMembership(cellUnder, cells);
+    if (isVariant) this.#addVariant(key, cells, hasParent);
     const knownProduct = this.#productByKey.get(key);
-    // A child implies a second row with the same key: the row of its product, which may come later in the file.
-    if (isChild || knownProduct !== undefined) this.#keysOfSeveralRows.add(key);
+    // A parent is a second row with the same key, although it may come later in the file.
+    if (hasParent || knownProduct !== undefined) this.#keysOfSeveralRows.add(key);
     const { name } = cells;
-    // The first row with a key describes the product. The product's own row replaces a description by a variant.
-    const describesProduct = knownProduct === undefined || (!isVariant && !knownProduct.hasOwnRow);
-    // A child or a row without a name never describes a product.
-    if (isChild || !name || !describesProduct) return;
+    if (hasParent || !name) return;
+    // The first row with this key describes the product. If that was a variant, the product's own row replaces it.
+    const replacesVariant = !isVariant && knownProduct?.hasOwnRow === false;
+    if (knownProduct !== undefined && !replacesVariant) return;
     const { handle = [], options = [], stockTracking = [] } = this.#layout;
     const skuAndId = isGenericTable(this.#layout) ? [cells.sku ?? "", cellUnder("ID")] : [];
     this.#addProduct({
@@ -118,9 +122,19 @@ export class ProductIndex {
     return this.#productByKey.get(key);
   }
 
-  /** Returns a summary for each of the product's keys that some variant uses. */
-  variantsOf({ keys }: Product): readonly VariantSummary[] {
-    return keys.flatMap((key) => this.#variantsByKey.get(key) ?? []);
+  /** Returns `undefined` if the product has no variants. */
+  variantsOf({ keys, cells }: Product): VariantSummary | undefined {
+    const groups = [...new Set(keys)].flatMap((key) => this.#variantsByKey.get(key) ?? []);
+    if (groups.length === 0) return undefined;
+    // At most one of the keys is the product's name. So if several keys are in use, one is the row's sku or id.
+    const usesSkuOrId = groups.length > 1 || groups.some(({ skus }) => skus.has(cells.sku ?? ""));
+    return {
+      count: sum(groups.map(({ count }) => count)),
+      units: sum(groups.map(({ units }) => units)),
+      someHasQuantity: groups.some((group) => group.someHasQuantity),
+      someLacksPrice: groups.some((group) => group.someLacksPrice),
+      someRefersToProductRow: usesSkuOrId || groups.some((group) => group.someRefersToProductRow),
+    };
   }
 
   hasSeveralRows(key: string): boolean {
@@ -140,13 +154,13 @@ export class ProductIndex {
     }
   }
 
-  #addVariant(key: string, cells: ColumnCells, isChild: boolean): void {
+  #addVariant(key: string, cells: FieldTexts, hasParent: boolean): void {
     const variants = this.#variantsByKey.get(key) ?? {
       count: 0,
       units: 0,
       someHasQuantity: false,
       someLacksPrice: false,
-      someIsChildOrNameless: false,
+      someRefersToProductRow: false,
       skus: new Set(),
     };
     this.#variantsByKey.set(key, variants);
@@ -154,7 +168,7 @@ export class ProductIndex {
     variants.units += parseIntegerCell(cells.quantity ?? "");
     variants.someHasQuantity ||= Boolean(cells.quantity);
     variants.someLacksPrice ||= !hasPrice(cells);
-    variants.someIsChildOrNameless ||= isChild || !cells.name;
+    variants.someRefersToProductRow ||= hasParent || !cells.name;
     if (cells.sku && isGenericTable(this.#layout)) variants.skus.add(cells.sku);
   }
 }

@@ -8,66 +8,52 @@
  *
  * - As shown, the product row probably just describes the product, because 10 is the total of 4 and 6.
  * - With 7 instead of 10, it is probably an item of its own: a shirt without a size.
- * - With 4 and 6 left blank, it holds the stock that the variants share.
+ * - With 4 and 6 left blank, it holds the stock that the variants share. It is then imported as a *pool*.
  *
- * If `product.hasOwnRow`, the file has a product row, and `product.cells` are its cells. A cell is "" if it is blank,
- * and `undefined` if the file lacks the column. `summaries` sum up the variants. There is one summary for each way in
- * which variants refer to the product: by its name (or handle), by its sku, or by its id.
+ * A shop platform's export marks its product rows, so there they are never items. Any other table may leave a doubt.
+ * A row's cell is "" if it is blank, and `undefined` if the file lacks the column.
  */
 
-import type { ColumnCells } from "../columns/item-columns.ts";
-import { hasPrice, type Product, type VariantSummary } from "./product-index.ts";
+import { saysNoPattern } from "../../cells/yes-no.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
+import { hasPrice, type VariantSummary } from "./product-index.ts";
 import { parseIntegerCell } from "./shop-format.ts";
 
-/**
- * Whether the product row holds the stock that the variants share. `stockTracking` is the cell in which a shop's export
- * says how the stock is counted. The value `product` means one count for all variants.
- */
-export function holdsSharedStock(
-  product: Product,
-  summaries: readonly VariantSummary[],
-  stockTracking: string,
-): boolean {
-  const productRowHasQuantity = product.hasOwnRow && /\d/.test(product.cells.quantity ?? "");
-  if (!productRowHasQuantity) return false;
-  const isCountedByProduct = /product$/i.test(stockTracking);
-  return isCountedByProduct || summaries.every((variants) => !variants.someHasQuantity);
+export type ProductRowRole =
+  | { readonly kind: "product" | "pool" }
+  /** The row may be an item. `isProduct` is a guess, which a later stage checks against the market's items. */
+  | { readonly kind: "doubtful"; readonly isProduct: boolean };
+
+/** Whether a cell under a heading such as `Inventory Tracking` says that the shop does not count the item's stock. */
+export const meansUntracked = (stockTracking: string): boolean =>
+  saysNoPattern.test(stockTracking) || /^none$/i.test(stockTracking);
+
+/** `stockTracking` is the cell in which a shop's export says how the product's stock is counted, or "". */
+export function roleOfProductRow(
+  productRow: FieldTexts,
+  variants: VariantSummary,
+  { isShopExport, stockTracking }: { readonly isShopExport: boolean; readonly stockTracking: string },
+): ProductRowRole {
+  if (!isShopExport && isInDoubt(productRow, variants))
+    return { kind: "doubtful", isProduct: isProbablyProduct(productRow, variants) };
+  const hasStock = /\d/.test(productRow.quantity ?? "") && !meansUntracked(stockTracking);
+  // The value `product` says that the shop keeps one count for all variants.
+  const isStockShared = /product$/i.test(stockTracking) || !variants.someHasQuantity;
+  return { kind: hasStock && isStockShared ? "pool" : "product" };
 }
 
-/**
- * Guesses whether the product row describes the product (`isProduct`) or is an item of its own. `variantRows` is the
- * number of variants. Returns `undefined` if there is nothing to guess: the row certainly describes the product, or the
- * file lacks the row or the variants.
- */
-export function guessRoleOfRow(
-  { cells, hasOwnRow }: Product,
-  summaries: readonly VariantSummary[],
-): { readonly variantRows: number; readonly isProduct: boolean } | undefined {
-  const [variants, secondSummary] = summaries;
-  if (!hasOwnRow || variants === undefined) return undefined;
-
-  // Rows may share a name by chance. Each of the next three links is deliberate, and so leaves no doubt.
-  // 1. A variant names its product under `Parent`, or has no name of its own.
-  if (variants.someIsChildOrNameless) return undefined;
-  // 2. A variant refers to the row's sku or id. (If the sku equals the name, one summary is merely listed twice.)
-  if (secondSummary !== undefined && secondSummary !== variants) return undefined;
-  // 3. A variant has the same sku as the row.
-  if (variants.skus.has(cells.sku ?? "")) return undefined;
-
-  if (isCertainlySharedStock(cells, variants)) return undefined;
-  return { variantRows: variants.count, isProduct: isProbablyProduct(cells, variants) };
+/** Rows may share a name by chance. So the product row is in doubt, unless the file shows that it is no item. */
+function isInDoubt(productRow: FieldTexts, variants: VariantSummary): boolean {
+  if (variants.someRefersToProductRow) return false;
+  // A row that alone has a quantity looks like a pool. But in a file without prices, that is too little evidence.
+  const hasPriceColumn = productRow.price !== undefined || productRow.priceMinor !== undefined;
+  const looksLikePool = hasPriceColumn && Boolean(productRow.quantity) && !variants.someHasQuantity;
+  if (!looksLikePool) return true;
+  // Even then, a complete row with a sku may be an item.
+  return Boolean(productRow.sku) && couldBeItem(productRow, variants);
 }
 
-/** Whether the product row alone has a quantity, and nothing suggests that the row is an item of its own. */
-function isCertainlySharedStock(productRow: ColumnCells, variants: VariantSummary): boolean {
-  if (!productRow.quantity || variants.someHasQuantity) return false;
-  // A file without a price column gives too little evidence. `priceMinor` is a price in minor units, such as cents.
-  if (productRow.price === undefined && productRow.priceMinor === undefined) return false;
-  const looksLikeItem = Boolean(productRow.sku) && couldBeItem(productRow, variants);
-  return !looksLikeItem;
-}
-
-function isProbablyProduct(productRow: ColumnCells, variants: VariantSummary): boolean {
+function isProbablyProduct(productRow: FieldTexts, variants: VariantSummary): boolean {
   if (!couldBeItem(productRow, variants)) return true;
   const hasTotal = variants.units > 0 && parseIntegerCell(productRow.quantity ?? "") === variants.units;
   // A sku suggests an item. Only the total of several variants outweighs it, since one quantity may match by chance.
@@ -76,6 +62,8 @@ function isProbablyProduct(productRow: ColumnCells, variants: VariantSummary): b
   return hasTotal || variants.units === 0;
 }
 
-/** An item needs a price and no blank quantity. If a variant has no price, the row is there to supply that price. */
-const couldBeItem = (productRow: ColumnCells, variants: VariantSummary): boolean =>
-  hasPrice(productRow) && productRow.quantity !== "" && !variants.someLacksPrice;
+function couldBeItem(productRow: FieldTexts, variants: VariantSummary): boolean {
+  // A variant without a price must inherit it from the product row. That row is then the product, and no item.
+  if (variants.someLacksPrice) return false;
+  return hasPrice(productRow) && productRow.quantity !== "";
+}

@@ -9,8 +9,8 @@ import type { Pair } from "../../cells/pair-list.ts";
 import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
-import type { OptionColumnsIdentity } from "../columns/item-row.ts";
+import type { FieldTexts, ItemField } from "../columns/item-fields.ts";
+import type { OptionColumnsIdentity } from "../columns/row-identity.ts";
 
 /**
  * Looks up a cell of one row by heading. It uses the first of these headings that the file has, and returns an empty
@@ -25,8 +25,7 @@ export type SkipReason = string;
 export interface ShopItem {
   /**
    * The item's id in the file, which distinguishes items with the same name or sku. It is empty if the sku suffices.
-   * For a variant, it may consist of the product's handle (its URL name) and the option values, separated by line
-   * breaks.
+   * If the shop gives the item no id of its own, `composeId` makes one.
    */
   readonly id: string;
   /**
@@ -37,7 +36,7 @@ export interface ShopItem {
   /** Set if the row is ambiguous. The import then refuses the file with this error. */
   readonly problem?: Finding;
   /** Cells that override the row's own. A variant without a name is named after its product and options. */
-  readonly cells?: ColumnCells;
+  readonly cells?: FieldTexts;
   readonly variant?: {
     /** Distinguishes the product from others of the same name. */
     readonly productId: string;
@@ -61,11 +60,25 @@ export interface ShopItem {
    * What an earlier import called the item if its product has since gained or lost variants. For example, Square's
    * `Mug` is named `Mug - Regular` while the file also has `Mug - Large`.
    */
-  readonly nameBeforeVariantsChanged?: string;
+  readonly possibleFormerName?: string;
   /** Set if this item only holds the stock that its product's variants share. */
   readonly isPool?: true;
   /** Set if this variant has no stock of its own. It describes the item that holds the shared stock. */
   readonly pool?: { readonly id: string; readonly name: string; readonly codeIfNameTaken: string };
+}
+
+/** Makes an id for an item that has none, from its product's key (such as `blue-mug`) and its option values or sku. */
+export const composeId = (productKey: string, ...values: readonly (string | undefined)[]): string =>
+  [productKey, ...values.map(String)].join("\n");
+
+/** Returns the texts that identify an item. `ownId` is `undefined` if the item's id is empty or was composed. */
+export function splitIdentity({ id, variant }: ShopItem) {
+  const [firstPart = "", ...furtherParts] = id.split("\n");
+  return {
+    productKey: variant?.productId ?? firstPart,
+    ownId: /^.+$/.test(id) ? id : undefined,
+    optionValues: variant?.options.map(({ value }) => value) ?? furtherParts,
+  };
 }
 
 /** Interprets the rows of one file in a shop platform's format. */
@@ -74,12 +87,12 @@ export interface ShopReader {
    * Called for every row in a first pass, before any call of `readItem`, because a row's meaning may depend on later
    * rows.
    */
-  prescan?(cellUnder: CellByHeading, cells: ColumnCells): void;
+  prescan?(cellUnder: CellByHeading, cells: FieldTexts): void;
   /**
    * Called for every row in a second pass. `cellUnder` gives the row's cells as the file has them. `cells` has them by
    * item field, converted by the format's `cellConverters`.
    */
-  readItem(cellUnder: CellByHeading, cells: ColumnCells, warn: AddRowWarning): ShopItem | SkipReason;
+  readItem(cellUnder: CellByHeading, cells: FieldTexts, warn: AddRowWarning): ShopItem | SkipReason;
 }
 
 export interface ShopFormat {
@@ -92,7 +105,7 @@ export interface ShopFormat {
    * columns, the user must choose one. If it has none of a field's headings, the generic headings for that field are
    * tried. An empty list disables that fallback.
    */
-  readonly columns: Readonly<Partial<Record<ItemColumn, readonly string[]>>>;
+  readonly columns: Readonly<Partial<Record<ItemField, readonly string[]>>>;
   /** Other spellings of headings, such as those in other languages. `#` stands for a number. */
   readonly translations?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -100,7 +113,7 @@ export interface ShopFormat {
    * `--column` is not converted.
    */
   readonly cellConverters?: Readonly<
-    Partial<Record<ItemColumn, (cell: string, cellUnder: CellByHeading, warn: AddRowWarning) => string>>
+    Partial<Record<ItemField, (cell: string, cellUnder: CellByHeading, warn: AddRowWarning) => string>>
   >;
   /**
    * The headings of the sale restrictions that `cellConverters` handle. They are exempt from the import's

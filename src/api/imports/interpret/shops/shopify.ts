@@ -3,21 +3,18 @@
  * only the first row has the product's shared fields. The product export exists with an old and a new set of headings.
  * The inventory export has either a column for each location, or a row for each variant and location.
  *
- * A row is available in two forms:
- * - `cellUnder("Handle", "URL handle")` returns the row's cell under the first of these headings that the file has.
- * - `cells` has the row's cells by Bazaar's item fields. Shopify's "Title" is the field `name`. The field `title` is
- *   the description, and the field `topic` is the category.
- *
- * A file is recognized as a format if it has all `requiredHeadings` of that format. `|` separates alternatives there.
+ * `cellUnder(…)` gives a row's cell under the first of several headings that the file has, and `cells` has the same row
+ * by item field. In `requiredHeadings`, `|` means "or".
  */
 
 import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { normalizeHeading } from "../columns/heading-meaning.ts";
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import { notStockedPattern } from "../columns/row-numbers.ts";
 import {
   type CellByHeading,
+  composeId,
   parseIntegerCell,
   readNumberedColumnPairs,
   retiredCellConverter,
@@ -33,16 +30,16 @@ const optionNumbers = [1, 2, 3] as const;
  */
 function createReader(): ShopReader {
   // The shared fields and the option names of each product, by handle.
-  const products = new Map<string, { readonly cells: ColumnCells; readonly optionNames: string[] }>();
-  const handleOf = (cellUnder: CellByHeading, { name = "" }: ColumnCells): string =>
+  const products = new Map<string, { readonly cells: FieldTexts; readonly optionNames: string[] }>();
+  const handleOf = (cellUnder: CellByHeading, { name = "" }: FieldTexts): string =>
     cellUnder("Handle", "URL handle") || name;
   return {
     prescan(cellUnder, cells) {
       const handle = handleOf(cellUnder, cells);
       if (!cells.name || products.has(handle)) return;
-      const { name, title = "", topic = "", retired = "" } = cells;
+      const { name, description = "", category = "", retired = "" } = cells;
       const optionNames = optionNumbers.map((n) => cellUnder(`Option${n} Name`));
-      products.set(handle, { cells: { name, title, topic, retired }, optionNames });
+      products.set(handle, { cells: { name, description, category, retired }, optionNames });
     },
     readItem(cellUnder, cells) {
       const handle = handleOf(cellUnder, cells);
@@ -60,7 +57,7 @@ function createReader(): ShopReader {
       const values = options.map(({ value }) => value);
       // The id tells the file's items apart. If a row has neither a handle nor a name, its id is empty, and its sku
       // identifies the item.
-      const id = handle === "" ? "" : [handle, ...values].join("\n");
+      const id = handle === "" ? "" : composeId(handle, ...values);
       // If the item has no sku and another item has its name, the import appends the handle, as in `Mug (mug-2)`.
       const identity = { id, codeIfNameTaken: handle };
       // The row is an independent item if its product has no name or no variants. Shopify gives the option value
@@ -87,8 +84,8 @@ export const shopifyProducts: ShopFormat = {
   columns: {
     name: ["Title"],
     sku: ["Variant SKU", "SKU"],
-    title: ["Body (HTML)", "Description"],
-    topic: ["Type", "Product Category"],
+    description: ["Body (HTML)", "Description"],
+    category: ["Type", "Product Category"],
     price: ["Variant Price", "Price"],
     quantity: ["Variant Inventory Qty", "Inventory quantity"],
     retired: ["Status"],
@@ -156,8 +153,10 @@ const inventoryFormatBase = {
   listsAllLocations: true,
   createReader,
 } as const;
-/** An inventory export has no descriptions. `title: []` keeps Shopify's "Title" from being read as a description. */
-const itemIdentityColumns = { name: ["Title"], sku: ["SKU"], title: [] } as const;
+/**
+ * An inventory export has no descriptions. `description: []` keeps Shopify's "Title" from being read as a description.
+ */
+const itemIdentityColumns = { name: ["Title"], sku: ["SKU"], description: [] } as const;
 
 export const shopifyInventoryRowsFormat: ShopFormat = {
   ...inventoryFormatBase,

@@ -5,9 +5,7 @@
  * Square gives an item without variations a single variation called "Regular". Such an item is imported as a plain
  * item. The column `Token` has Square's id of each variation.
  *
- * `cellUnder(heading)` returns the row's cell under that heading. The second parameter of `prescan` and `readItem` has
- * the row's cells by item field. Among the item fields, `title` is the description and `topic` the category. In
- * `requiredHeadings`, `|` means "or".
+ * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
  */
 
 import { cleanName } from "../../../../market/values/names.ts";
@@ -38,7 +36,7 @@ function createReader(): ShopReader {
       const [id, label] = [cellUnder("Token"), cellUnder("Variation Name")];
       warnAboutIgnoredPrice(cellUnder, warn, "Online Sale Price");
       // The row is a plain item, such as `Mug`. If it once had other variations, an import named it `Mug - Regular`.
-      if (!products.has(product)) return { id, nameBeforeVariantsChanged: `${product} - Regular` };
+      if (!products.has(product)) return { id, possibleFormerName: `${product} - Regular` };
       const listedOptions = readNumberedColumnPairs(optionColumnPairsRead, (n) => ({
         name: cellUnder(`Option Name ${n}`) || `Option ${n}`,
         value: cellUnder(`Option Value ${n}`),
@@ -50,7 +48,7 @@ function createReader(): ShopReader {
         // The row's name is cleared, so that the import names the variant after its product and its label or options.
         cells: { name: "" },
         // If "Regular" once was the only variation, an import gave this variant the plain name, such as `Mug`.
-        ...(isRegularVariation(cellUnder) && { nameBeforeVariantsChanged: product }),
+        ...(isRegularVariation(cellUnder) && { possibleFormerName: product }),
         variant: { productId: product, product, options, ...(label !== "" && { label }) },
       };
     },
@@ -63,8 +61,8 @@ export const square: ShopFormat = {
   columns: {
     name: ["Item Name"],
     sku: ["SKU"],
-    title: ["Description"],
-    topic: ["Reporting Category", "Category", "Categories"],
+    description: ["Description"],
+    category: ["Reporting Category", "Category", "Categories"],
     price: ["Price"],
     retired: ["Archived"],
   },

@@ -5,7 +5,7 @@
  *     Shirt        20                Clothes    the *product row*
  *     Shirt  XL           2                     a variant of `Shirt` with `Size=XL`, for 22, in `Clothes`
  *
- * `product.cells` are the cells to inherit from. If `product.hasOwnRow`, they are those of the product row. Otherwise
+ * `product.cells` are the cells to inherit from. With `hasProductRow`, they are those of the product row. Otherwise
  * they come from a stand-in, usually the row of the first variant, and less is inherited.
  */
 
@@ -14,10 +14,10 @@ import { foldName } from "../../../../market/values/names.ts";
 import { detectCellDecimalMark, readNumber, stripNumberFormatting } from "../../cells/numbers.ts";
 import type { Pair } from "../../cells/pair-list.ts";
 import { displayFormatOf, numberCell, withoutNumberMarker } from "../../cells/workbook-cells.ts";
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import { type Product, toProductKey } from "./product-index.ts";
 import { type RowLayout, readRowOptions } from "./row-layout.ts";
-import type { CellByHeading, ShopItem } from "./shop-format.ts";
+import { type CellByHeading, composeId, type ShopItem } from "./shop-format.ts";
 
 /**
  * `ownCells` has the variant's row by item field, and `cellUnder` looks up a cell of that row by heading. `layout` has
@@ -26,10 +26,10 @@ import type { CellByHeading, ShopItem } from "./shop-format.ts";
  */
 export function buildVariantItem(
   cellUnder: CellByHeading,
-  ownCells: ColumnCells,
+  ownCells: FieldTexts,
   layout: RowLayout,
   product: Product,
-  usesPool: boolean,
+  { hasProductRow, usesPool }: { readonly hasProductRow: boolean; readonly usesPool: boolean },
 ): ShopItem {
   const productId = product.id;
   const { name: productName = "", sku: productSku } = product.cells;
@@ -38,7 +38,8 @@ export function buildVariantItem(
   const options =
     rowOptions.length > 0 ? rowOptions : [{ name: "Variant", value: ownCells.sku || ownCells.name || "" }];
 
-  const cells = inheritBlankCells(ownCells, product);
+  const cells = { ...ownCells };
+  for (const field of inheritedFields(ownCells, hasProductRow)) cells[field] ||= product.cells[field] ?? "";
   if (layout.surcharge !== undefined && !ownCells.price)
     cells.price = addSurcharge(cells.price ?? "", cellUnder(layout.surcharge));
   if (usesPool) cells.quantity = "";
@@ -50,7 +51,7 @@ export function buildVariantItem(
   if (repeatsProductName || nameMayHoldOptions) cells.name = "";
 
   return {
-    id: [productId, ...options.map(({ value }) => value)].join("\n"),
+    id: composeId(productId, ...options.map(({ value }) => value)),
     // If another item has the same name and this variant has no sku, this code is appended, as in `Mug (mug-2)`.
     codeIfNameTaken: productId,
     cells,
@@ -59,22 +60,15 @@ export function buildVariantItem(
   };
 }
 
-/** `title` is an item's description, and `topic` its category. */
-const commonFields = ["title", "topic", "currency"] as const;
+const commonFields = ["description", "category", "currency"] as const;
 /** The terms of a product are its rules of sale, such as `maxPerOrder`. */
 const commonFieldsAndTerms = [...commonFields, ...productTermNames] as const;
 const commonFieldsTermsAndPrices = [...commonFieldsAndTerms, "price", "priceMinor"] as const;
 
-function inheritedFields(ownCells: ColumnCells, product: Product): readonly (keyof ColumnCells)[] {
-  if (product.hasOwnRow) return commonFieldsTermsAndPrices;
+function inheritedFields(ownCells: FieldTexts, hasProductRow: boolean): readonly (keyof FieldTexts)[] {
+  if (hasProductRow) return commonFieldsTermsAndPrices;
   // A stand-in never passes on its price. It passes on its terms only to a row without a name, which continues it.
   return ownCells.name ? commonFields : commonFieldsAndTerms;
-}
-
-function inheritBlankCells(ownCells: ColumnCells, product: Product): ColumnCells {
-  const cells = { ...ownCells };
-  for (const field of inheritedFields(ownCells, product)) cells[field] ||= product.cells[field] ?? "";
-  return cells;
 }
 
 /**

@@ -3,17 +3,16 @@
  * Lists within a cell are separated by `|`. If a column exists in several languages, such as `name:en` and `name:de`,
  * the first of those columns is read.
  *
- * `cellUnder` gives the cell of a row under the first of the given headings that the file has. `cells` has the row by
- * item field, where `title` is the description and `topic` the category. In `requiredHeadings`, `|` means "or".
+ * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
  */
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import type { ShopFormat, ShopReader } from "./shop-format.ts";
 
 const splitList = (cell: string): readonly string[] => cell.split("|").map((part) => part.trim());
 
 function createReader(): ShopReader {
   /** The product of the latest row that has a name. `groups` are the names of its options, such as size. */
-  let product: { readonly id: string; readonly cells: ColumnCells; readonly groups: readonly string[] };
+  let product: { readonly id: string; readonly cells: FieldTexts; readonly groups: readonly string[] };
   product = { id: "", cells: {}, groups: [] };
   return {
     readItem(cellUnder, cells) {
@@ -23,17 +22,17 @@ function createReader(): ShopReader {
           cells,
           groups: splitList(cellUnder("optionGroups")),
         };
-      const { name = "", title = "", topic = "" } = product.cells;
+      const { name = "", description = "", category = "" } = product.cells;
       const options = splitList(cellUnder("optionValues"))
         // A group's name may be followed by its code: `size:shoe-size`.
         .map((value, i) => ({ name: product.groups[i]?.split(":", 1)[0] || `Option ${i + 1}`, value }))
         .filter(({ value }) => value !== "");
       // In both results, `id` stays empty, because the sku identifies the item.
-      if (options.length === 0 || name === "") return { id: "", cells: { name, title, topic } };
+      if (options.length === 0 || name === "") return { id: "", cells: { name, description, category } };
       // The row is a variant. Its name stays empty here, because a variant is named after its product and options.
       return {
         id: "",
-        cells: { name: "", title, topic },
+        cells: { name: "", description, category },
         variant: { productId: product.id, product: name, options },
       };
     },
@@ -46,13 +45,13 @@ export const vendure: ShopFormat = {
   columns: {
     name: ["name"],
     sku: ["sku"],
-    title: ["description"],
-    topic: ["facets"],
+    description: ["description"],
+    category: ["facets"],
     price: ["price"],
     quantity: ["stockOnHand"],
   },
   // Facets are tags, such as `category:Mugs|brand:Acme`. Only the category, `Mugs`, is imported.
-  cellConverters: { topic: (cell) => /(?:^|\|)\s*category:([^|]*)/i.exec(cell)?.[1]?.trim() ?? "" },
+  cellConverters: { category: (cell) => /(?:^|\|)\s*category:([^|]*)/i.exec(cell)?.[1]?.trim() ?? "" },
   // Removes the language, so that `name:en` matches the heading `name`.
   bareHeading: (heading) => heading.replace(/:[a-z]{2}(?:_\w+)?$/i, ""),
   createReader,

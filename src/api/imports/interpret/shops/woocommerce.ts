@@ -5,12 +5,11 @@
  * WooCommerce may keep the stock on the parent instead of its variations. The parent is then imported as a *pool*: a
  * retired item, which cannot be ordered, and whose stock the variations share.
  *
- * `cellUnder` gives the cell of a row under the first of the given headings that the file has. `cells` has the row by
- * item field, where `title` is the description and `topic` the category. In `requiredHeadings`, `|` means "or".
+ * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
  */
 
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
-import type { ColumnCells } from "../columns/item-columns.ts";
+import type { FieldTexts } from "../columns/item-fields.ts";
 import {
   ambiguousParentRow,
   type CellByHeading,
@@ -41,7 +40,7 @@ const rowId = (cellUnder: CellByHeading): string =>
 const keysOfParentRow = (cellUnder: CellByHeading): readonly string[] =>
   [rowId(cellUnder), cellUnder("SKU")].filter(Boolean).map(stripIdDecimals);
 const parentKey = (cellUnder: CellByHeading): string => stripIdDecimals(cellUnder("Parent"));
-const inheritsStock = ({ quantity = "" }: ColumnCells): boolean =>
+const inheritsStock = ({ quantity = "" }: FieldTexts): boolean =>
   quantity === "" || /^parent$/i.test(quantity);
 
 /**
@@ -50,7 +49,7 @@ const inheritsStock = ({ quantity = "" }: ColumnCells): boolean =>
  * own cells, field by field.
  */
 function createReader(): ShopReader {
-  const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
+  const parents = new Map<string, { readonly id: string; readonly cells: FieldTexts }>();
   /** The parents whose variations share one stock, by the id or sku that the variations' rows use. */
   const sharedStockKeys = new Set<string>();
   /**
@@ -99,7 +98,7 @@ function createReader(): ShopReader {
         warn(missingProductWarning);
         return { ...identity, cells: { quantity } };
       }
-      const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;
+      const { name: product = "", sku, description = "", category = "", retired, maxPerOrder } = parent.cells;
       const options = readNumberedColumnPairs(attributesMax, (n) => ({
         name: cellUnder(`Attribute ${n} name`),
         value: cellUnder(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
@@ -109,8 +108,8 @@ function createReader(): ShopReader {
         ...identity,
         cells: {
           quantity,
-          title: cells.title || title,
-          topic: cells.topic || topic,
+          description: cells.description || description,
+          category: cells.category || category,
           // A name that only repeats the product's is cleared, so that the variant is named after its options too.
           ...(cells.name === product && { name: "" }),
           ...(retired === "yes" && { retired }),
@@ -132,8 +131,8 @@ export const wooCommerce: ShopFormat = {
   columns: {
     name: ["Name"],
     sku: ["SKU"],
-    title: ["Description", "Short description"],
-    topic: ["Categories"],
+    description: ["Description", "Short description"],
+    category: ["Categories"],
     price: ["Regular price"],
     quantity: ["Stock"],
     retired: ["Published"],
@@ -166,9 +165,10 @@ export const wooCommerce: ShopFormat = {
   },
   cellConverters: {
     // The export writes line breaks as `\n`.
-    title: (cell) => cell.replaceAll("\\n", " "),
+    description: (cell) => cell.replaceAll("\\n", " "),
     // Takes the last part of the first category path: `Clothing > Shirts, Sale` gives `Shirts`.
-    topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
+    category: (cell) =>
+      (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
     // Under `Published`, 1 is on sale. 0 (private), -1 (draft) and 2 retire the item.
     retired: retiredCellConverter({ active: [1], retired: [0, -1, 2] }),
     requiresShipping: requiresShippingFromType,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
 import { Finding } from "../../findings/finding.ts";
-import { openItemFile } from "../../interpret/item-file.ts";
+import { openItemFile } from "../../interpret/open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
@@ -156,7 +156,7 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
     });
     assert.ok(!(file instanceof Finding));
     const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
-    assert.deepEqual(collectRows(file), [{ line: 2, name: "A", terms }]);
+    assert.deepEqual(await collectRows(file), [{ line: 2, name: "A", terms }]);
     assert.match(file.rowWarnings.warnings()[0]?.words.message ?? "", /read as UTC/);
   }
 });

@@ -1,15 +1,15 @@
 /**
  * The fields of an imported item, each with the headings that shop platforms and spreadsheets use for it. A *term*
- * is an optional field of an item, such as `hidden` or `maxPerOrder`. Each term has a column.
+ * is an optional setting of an item, such as `hidden` or `maxPerOrder`. Each term is a field.
  */
 import { type TermName, termsWith } from "../../../../market/items/term-declarations.ts";
 
-export type ItemColumn =
+export type ItemField =
   | TermName
   | "name"
   | "sku"
-  | "title"
-  | "topic"
+  | "description"
+  | "category"
   | "price"
   | "priceMinor"
   | "quantity"
@@ -21,22 +21,22 @@ export type ItemColumn =
   | "exported"
   | "currency";
 
-/** The cell texts of one row, keyed by column. */
-export type ColumnCells = Partial<Record<ItemColumn, string>>;
+/** The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. */
+export type FieldTexts = Partial<Record<ItemField, string>>;
 
 /** The terms whose value is an integer, such as `maxPerOrder`. */
 const integerTerms = termsWith("kind", "count");
 
-export const numberColumns = ["price", "priceMinor", "quantity", ...integerTerms] as const;
+export const numberFields = ["price", "priceMinor", "quantity", ...integerTerms] as const;
 
 /** The headings that a stocktake sheet uses for the number of units found on the shelf. */
 export const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
 
 /**
- * The accepted headings of each column, normalised by `normalizeHeading`. The first is the canonical name, which
+ * The accepted headings of each field, normalised by `normalizeHeading`. The first is the canonical name, which
  * exports write. The inner arrays only keep the formatter from putting each heading on its own line.
  */
-export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
+export const headingsByField: Readonly<Record<ItemField, readonly [string, ...string[]]>> = {
   name: [
     "name",
     ...["item", "item name", "product name", "article", "article name"],
@@ -54,13 +54,13 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
     ...["artnr", "strichcode", "référence", "reference"],
     ...["code article", "code barres", "código", "codigo", "código de barras", "codice", "codice articolo"],
   ],
-  // The item's description. Unlike `name`, it does not identify the item.
-  title: [
+  // The API and exports call the description "title", and the category "topic".
+  description: [
     "title",
     ...["description", "item description", "product description", "long name", "full name"],
     ...["titel", "beschreibung", "titre", "título", "descripción", "descrizione", "titolo", "omschrijving"],
   ],
-  topic: [
+  category: [
     "topic",
     ...["category", "product category", "group", "product group", "department", "genre", "subject"],
     ...["thema", "kategorie", "warengruppe", "catégorie", "categoría", "categoria", "categorie"],
@@ -120,10 +120,10 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   currency: ["currency", "währung", "devise", "moneda", "valuta"],
 };
 
-export const allItemFields = Object.keys(itemColumns) as readonly ItemColumn[];
+export const allItemFields = Object.keys(headingsByField) as readonly ItemField[];
 
 /** The heading that exports and messages use for a field, such as `max per order`. */
-export const canonicalHeading = (field: ItemColumn): string => itemColumns[field][0];
+export const canonicalHeading = (field: ItemField): string => headingsByField[field][0];
 
 const splitWords = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
 
@@ -131,7 +131,7 @@ const splitWords = (...lines: readonly string[]): readonly string[] => lines.joi
  * Words that may appear beside a column's name without changing its meaning, as in `Current stock`. A heading with any
  * other word means something else, such as `Units on order`, `Cost price` or `Supplier code`.
  */
-export const columnQualifiers: Readonly<Partial<Record<ItemColumn, readonly string[]>>> = {
+export const headingQualifiers: Readonly<Partial<Record<ItemField, readonly string[]>>> = {
   sku: splitWords("stock number no nr nummer"),
   price: [
     ...["per unit", "per item", "per piece"],

@@ -1,5 +1,5 @@
 /**
- * Keeps an import from adding an item twice because the file corrects its *title* (the name of an item or product).
+ * Keeps an import from adding an item twice because the file corrects the name of an item or product.
  *
  * For example, the market has `Cermaic mug`, and the file has `Ceramic mug` instead. The row matches no item, so it is
  * a *new row*. `similar-pairs.ts` pairs it with `Cermaic mug`, and rates the pair as "likely". This file then decides
@@ -13,11 +13,11 @@
  * To *warn* is to add the row with a warning. To *ask* is to refuse the file with a question. To *merge* is to record
  * in `corrections` that the row means the item. The caller then matches the whole file again, and the row finds it.
  *
- * In the messages, units "escape their sale" if an item's terms, such as a purchase limit, do not cover its duplicate.
+ * The messages call a name a "title". In them, units "escape their sale" if an item's terms, such as a purchase limit,
+ * do not cover its duplicate.
  */
 
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
-import type { ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
@@ -25,68 +25,66 @@ import { importLimits } from "../findings/limits.ts";
 import { byInterface, similarRemedy } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { isSameName, productNameOf, productOrItemName } from "./item-likeness.ts";
+import { isSameName, productNameOf, productOrItemName, type SimilarPair } from "./item-likeness.ts";
 import type { MarketLookup } from "./market-lookup.ts";
-import { readOmittedItems, type SimilarPair, SimilarPairFinder } from "./similar-pairs.ts";
+import { hasShopId, loadShopIdCheck } from "./shop-id-check.ts";
+import { readOmittedItems, SimilarPairFinder } from "./similar-pairs.ts";
 import { type StraySpelling, StraySpellingDetector } from "./stray-spellings.ts";
 
-const { comparedTitlesMax } = importLimits;
+const { comparedNamesMax } = importLimits;
 
-/** The corrected titles and options found in one pass over the file. The next pass uses them to match rows to items. */
-export interface TitleCorrections {
-  /** Maps the `nameKey` of a title in the file to the title that the market has. */
-  readonly titles: Map<string, string>;
+/** The corrected names and options found in one pass over the file. The next pass uses them to match rows to items. */
+export interface NameCorrections {
+  /** Maps the `nameKey` of a name in the file to the name that the market has. */
+  readonly names: Map<string, string>;
   /** Maps a row's line number to the existing variant that the row means. The row's `options` replace the item's. */
   readonly items: Map<number, { readonly item: ItemRow; readonly options: readonly Pair[] | undefined }>;
 }
 
 /** Pass each row of the file to `recordMatchedRow` or `recordNewRow`, and then call `check` once. */
-export class TitleCorrectionDetector {
+export class NameCorrectionDetector {
   /** The corrections that `check` has accepted. Empty until it has run. */
-  readonly corrections: TitleCorrections = { titles: new Map(), items: new Map() };
+  readonly corrections: NameCorrections = { names: new Map(), items: new Map() };
   readonly #pairFinder: SimilarPairFinder;
-  /** Finds two spellings of one title in the file, such as `Tea.` and `Tea`. The *stray* one would add a duplicate. */
+  /** Finds two spellings of one name in the file, such as `Tea.` and `Tea`. The *stray* one would add a duplicate. */
   readonly #straySpellings = new StraySpellingDetector();
-  /** Whether a shop platform exported the file in a format that has no ids, so that names identify its products. */
-  readonly #isShopExportWithoutIds: boolean;
   readonly #similarMode: SimilarRowMode;
-  /** Whether a likely pair may refuse the file with a question. Otherwise it causes at most a warning. */
+  /** True for `similar=ask`, and also for `similar=same`, which must ask if a row resembles two different items. */
   readonly #mayAsk: boolean;
 
+  /** `isShopExportWithoutIds` is true for the export of a shop platform that knows its products only by their names. */
   constructor(isShopExportWithoutIds: boolean, similar: SimilarRowMode = "warn") {
     this.#pairFinder = new SimilarPairFinder(isShopExportWithoutIds);
-    this.#isShopExportWithoutIds = isShopExportWithoutIds;
     this.#similarMode = similar;
     this.#mayAsk = similar === "ask" || similar === "same";
   }
 
   recordMatchedRow(row: ItemFileRow, item: ItemRow): void {
-    if (!this.#hasShopId(row)) this.#straySpellings.add(row, "matched");
+    // If a shop has different ids for `Tea.` and `Tea`, they are different products.
+    if (!hasShopId(row)) this.#straySpellings.add(row, "matched");
     this.#pairFinder.recordMatchedRow(row, item);
   }
 
   recordNewRow(row: ItemFileRow): void {
-    if (!this.#hasShopId(row)) this.#straySpellings.add(row, "new");
+    if (!hasShopId(row)) this.#straySpellings.add(row, "new");
     this.#pairFinder.recordNewRow(row);
   }
 
   /**
    * Compares the new rows with the existing items that the file omits, and fills `corrections`. `isInFile` says whether
    * the file has a row for the item with that id. Returns the warnings and questions.
-   *
-   * A merged row gets a warning or a question too. Normally the user never sees that finding, because the caller
-   * discards this pass and matches the file again. The finding is shown only if the caller has run out of passes.
    */
   async check(isInFile: (id: number) => boolean, market: MarketLookup): Promise<readonly Finding[]> {
     if (!this.#pairFinder.hasNewRows) return [];
     // Where a pair would cause at most a warning, only a limited number of the market's items is compared.
-    const itemsMax = this.#mayAsk ? Number.POSITIVE_INFINITY : comparedTitlesMax;
+    const itemsMax = this.#mayAsk ? Number.POSITIVE_INFINITY : comparedNamesMax;
     const search = await this.#pairFinder.findPairs(readOmittedItems(isInFile, market), itemsMax);
     const strays = this.#similarMode === "new" ? [] : this.#straySpellings.findStrays();
     // A row with a stray spelling gets a finding of its own, so its pairs are dropped.
     const strayLines = new Set(strays.map(({ line }) => line));
     const pairs = search.pairs.filter(({ row }) => !strayLines.has(row.line));
-    const isStrong = await this.#loadStrengthTest(pairs, market);
+    const shopIdsAllow = await loadShopIdCheck(pairs, market);
+    const isStrong = (pair: SimilarPair): boolean => pair.degree !== "possible" && shopIdsAllow(pair);
     const pairsByRow = [...Map.groupBy(pairs, ({ row }) => row).values()];
     return [
       ...(search.isComplete ? [] : this.#reportIncompleteComparison(search.allHaveSkus)),
@@ -97,7 +95,10 @@ export class TitleCorrectionDetector {
 
   /**
    * Applies the table at the top of this file to one new row. The row has several pairs if it resembles several items,
-   * or one item in several ways. A pair is *strong* if it counts as likely or certain.
+   * or one item in several ways. A pair is *strong* if it is likely or certain, and no shop's ids disprove it.
+   *
+   * Even a merged row returns a finding. The caller normally discards it, and matches the file again. It reaches the
+   * user only if the caller has no passes left, so that the merge cannot take effect.
    */
   #judgeRow(pairs: readonly SimilarPair[], isStrong: (pair: SimilarPair) => boolean): Finding | undefined {
     const strongPairs = pairs.filter(isStrong);
@@ -135,15 +136,15 @@ export class TitleCorrectionDetector {
   }
 
   /**
-   * Records the market's spelling for each title in the row's `pairs`. If the row is known to mean one `variant`, that
-   * is recorded too. Otherwise the next pass matches the row by the corrected titles.
+   * Records the market's spelling for each name in the row's `pairs`. If the row is known to mean one `variant`, that
+   * is recorded too. Otherwise the next pass matches the row by the corrected names.
    */
   #merge({ row, item }: SimilarPair, pairs: readonly SimilarPair[], variant: ItemRow | undefined): void {
-    // A pair's `titles` are the two titles that seem to mean the same. A pair that was found by its options has none.
-    for (const { titles } of pairs)
-      if (titles) this.corrections.titles.set(nameKey(titles.inFile), titles.inMarket);
+    // A pair's `names` are the two names that seem to mean the same. A pair that was found by its options has none.
+    for (const { names } of pairs)
+      if (names) this.corrections.names.set(nameKey(names.inFile), names.inMarket);
     const productInMarket = productNameOf(item);
-    if (productInMarket && row.product) this.corrections.titles.set(nameKey(row.product), productInMarket);
+    if (productInMarket && row.product) this.corrections.names.set(nameKey(row.product), productInMarket);
     if (variant === undefined) return;
     // Only an item that belongs to a product can have options.
     const options = productNameOf(variant) ? row.options : undefined;
@@ -151,14 +152,14 @@ export class TitleCorrectionDetector {
   }
 
   #judgeStraySpelling({ line, stray, usual }: StraySpelling): Finding {
-    if (this.#similarMode === "same") this.corrections.titles.set(nameKey(stray), usual);
+    if (this.#similarMode === "same") this.corrections.names.set(nameKey(stray), usual);
     const doubt = phrase`The file has both ${{ stray }} and ${{ usual }}, so units may count twice or escape their sale.`;
     const advice = this.#mayAsk ? sameOrNewAdvice : sameOrAskAdvice;
     return finding.similarTitle`${doubt} ${advice}`.at(line);
   }
 
   /**
-   * Reports that there were too many titles to compare them all. If all new rows and all compared items have skus, a
+   * Reports that there were too many names to compare them all. If all new rows and all compared items have skus, a
    * missed pair is improbable, because different skus usually rule a pair out. The report is then one step milder: a
    * warning instead of an error, or nothing instead of a warning.
    */
@@ -166,59 +167,19 @@ export class TitleCorrectionDetector {
     if (allHaveSkus) return this.#mayAsk ? [incompleteComparisonWarning] : [];
     return [this.#mayAsk ? tooManyTitlesProblem : incompleteComparisonWarning];
   }
-
-  /**
-   * Returns the test for a strong pair. The pair's degree decides, unless the row carries an id from a shop platform.
-   * That id may prove that the row is not the item, so the items' stored shop ids (their *sources*) are loaded first.
-   */
-  async #loadStrengthTest(pairs: readonly SimilarPair[], market: MarketLookup) {
-    // A market with older rules cannot merge a row that has a shop's id, so such a row's pairs are never strong.
-    // `findVariantSources` is not called here. Its presence only shows that the market's rules are recent enough.
-    const findSources = market.findVariantSources ? market.sources : undefined;
-    const ids = pairs.filter(({ row }) => this.#hasShopId(row)).map(({ item }) => item.id);
-    const stored = findSources && ids.length > 0 ? await findSources({ ids, handles: [], products: [] }) : [];
-    const sourceByItemId = new Map(stored.map(({ item, source }) => [item, source]));
-    return ({ row, item, degree }: SimilarPair): boolean => {
-      if (degree === "possible") return false;
-      if (!this.#hasShopId(row)) return true;
-      return findSources !== undefined && !areDistinctInShop(row, sourceByItemId.get(item.id));
-    };
-  }
-
-  #hasShopId({ shopExportIdentity }: ItemFileRow): boolean {
-    return shopExportIdentity !== undefined && !this.#isShopExportWithoutIds;
-  }
-}
-
-/**
- * Whether a shop's ids prove that a new row is not the item. They do if both come from the same shop (`system`): with
- * the item's ids, the row would have matched the item, and would not be new.
- */
-function areDistinctInShop(row: ItemFileRow, itemSource: ItemSource | undefined): boolean {
-  const identity = row.shopExportIdentity;
-  if (identity === undefined || itemSource?.system !== identity.source.system) return false;
-  // The exception is an item imported by Bazaar 0.4, which stored the ids of two kinds of row differently: rows whose
-  // id survives a renaming, and rows that share their stock with other variants.
-  const wasStoredDifferently = identity.platformItemId !== undefined || row.usesPool;
-  if (!wasStoredDifferently) return true;
-  // `alternativeSources` include the row's ids in that old form. An empty `variant` identifies nothing.
-  const itemHasOldId =
-    itemSource.variant !== "" &&
-    identity.alternativeSources.some(({ variant }) => variant === itemSource.variant);
-  return !itemHasOldId;
 }
 
 const spellingAdvice = phrase`Use the market's spelling, or rename the item first.`;
 const sameOrAskAdvice = phrase`Say ${similarRemedy("same")} to read both as one, or ${similarRemedy("ask")} to be asked first${byInterface(" (by HTTP, the parameter similar)", "")}.`;
 const sameOrNewAdvice = phrase`If both are the same, say ${similarRemedy("same")}. If it is new, say ${similarRemedy("new")}.`;
 
-const incompleteComparisonWarning: Finding = finding.incompleteCheck`Only ${comparedTitlesMax} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
+const incompleteComparisonWarning: Finding = finding.incompleteCheck`Only ${comparedNamesMax} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
 
-const tooManyTitlesProblem: Finding = finding.tooLarge`The file has more than ${comparedTitlesMax} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say ${similarRemedy("new")}.`;
+const tooManyTitlesProblem: Finding = finding.tooLarge`The file has more than ${comparedNamesMax} new titles, which is too many to check whether some are existing items with a corrected spelling. Import any rows with a corrected title by themselves first. If all rows are new items, say ${similarRemedy("new")}.`;
 
-function similarTitleQuestion({ row, item, titles, meansVariant }: SimilarPair): Finding {
+function similarTitleQuestion({ row, item, names, meansVariant }: SimilarPair): Finding {
   const itemNames = { inFile: row.name ?? "", inMarket: item.name };
-  const { inFile, inMarket } = titles && !meansVariant ? titles : itemNames;
+  const { inFile, inMarket } = names && !meansVariant ? names : itemNames;
   return finding.similarTitle`${{ now: inFile }} may be ${{ before: inMarket }} with a corrected title, so its units may count twice. ${sameOrNewAdvice}`.at(
     row.line,
   );

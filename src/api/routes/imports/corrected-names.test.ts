@@ -3,7 +3,8 @@ import { test } from "node:test";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
-import { TitleCorrectionDetector } from "../../imports/match/corrected-titles.ts";
+import { NameCorrectionDetector } from "../../imports/match/corrected-names.ts";
+import { lookupWithoutSources } from "../../imports/match/market-lookup.test-support.ts";
 import type { MarketLookup } from "../../imports/match/market-lookup.ts";
 import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
@@ -92,14 +93,14 @@ test("an import detects product names that differ only by a trailing period or f
 });
 
 test("if there are too many titles to check for typos, the import warns or refuses, and never skips the check silently", async () => {
-  const many = importLimits.comparedTitlesMax + 1;
+  const many = importLimits.comparedNamesMax + 1;
   const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
-    const titles = new TitleCorrectionDetector(false, similar);
+    const titles = new NameCorrectionDetector(false, similar);
     for (let line = 1; line <= rows; line++)
       titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
     const find: MarketLookup["items"] = async ({ ids }) =>
       ids.filter((id) => id <= items).map((id) => ({ id, name: id < items ? `${id}` : "Kettel" }) as ItemRow);
-    return JSON.stringify(await titles.check(() => false, { items: find }));
+    return JSON.stringify(await titles.check(() => false, lookupWithoutSources(find)));
   };
   assert.match(await check("ask", 1, many), /"similar-title".*Kettle.* may be .*Kettel/);
 

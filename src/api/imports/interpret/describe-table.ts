@@ -1,0 +1,120 @@
+/**
+ * Sums up how the columns of an imported table are read, for the later stages and for the user: which heading supplies
+ * which item field, which columns are ignored, and what the quantities mean. `ItemFile` documents each property.
+ *
+ * `header.shop` is set if a shop platform, such as Shopify, exported the table. The `conversion` turns each row into
+ * texts by item field, and notes which columns it has read.
+ */
+
+import { type Finding, finding } from "../findings/finding.ts";
+import { changesOnlyStock, type Job, unanswered } from "../findings/job.ts";
+import { type FoundTable, unreadSheetWarnings } from "../read/found-table.ts";
+import { hiddenColumnsQuestion, hiddenSheetQuestion } from "../read/hidden-parts.ts";
+import { nameKey } from "./columns/exported-item.ts";
+import { normalizeHeading } from "./columns/heading-meaning.ts";
+import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
+import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import type { ItemFile, ItemFileOptions } from "./item-file.ts";
+import type { ConversionOptions, RowConversion } from "./row-conversion.ts";
+import { isOwnExport, type TableHeader } from "./table-header.ts";
+
+export function describeTable(
+  table: FoundTable<TableHeader>,
+  conversion: RowConversion,
+  options: ItemFileOptions & ConversionOptions,
+): Omit<ItemFile, "rows" | "rowWarnings" | "addsLocationsWithoutAsking"> {
+  const { header } = table;
+  const { job, userColumnMapping } = options;
+  const columns = new Map(Array.from(header.columns, ([field, i]) => [field, header.headings[i] ?? ""]));
+  const ignoredColumns = (): string[] => {
+    const isIgnored = createIgnoredTest(header, conversion);
+    return header.headings.filter((_, i) => isIgnored(i));
+  };
+  const mayHaveUnknownOptions = !header.shop && !isOwnExport(header) && !userColumnMapping.has("options");
+  return {
+    table,
+    shop: header.shop?.format,
+    groupsRowsIntoProducts: conversion.groupsRowsIntoProducts,
+    sources: conversion.sources,
+    columns,
+    perLocationColumns: header.perLocationColumns,
+    ignoredColumns,
+    // Only a shop's export has columns that are first read with the rows, so `ignoredColumns` is complete here.
+    // A heading such as `on hand read-only` comes from Bazaar's export, and is never an option.
+    possibleOptions: mayHaveUnknownOptions
+      ? ignoredColumns().filter((one) => !one.endsWith("read-only"))
+      : [],
+    skusAreProductIds:
+      !userColumnMapping.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
+    quantityMeaningAt: quantityMeaningByLocation(header, userColumnMapping),
+    quantityMayBeYesNo: header.quantityMayBeYesNo && header.shop === undefined,
+    mayHaveSumsOverLocations: mayHaveSumsOverLocations(header, conversion, options),
+    warnings: () => fileWarnings(table, conversion, job),
+    questions: () => unanswered(job, hiddenSheetAndColumnQuestions(table, conversion)),
+  };
+}
+
+function hiddenSheetAndColumnQuestions(table: FoundTable<TableHeader>, conversion: RowConversion) {
+  const mustBeVisible = new Set(conversion.columnIndexesRead());
+  // Staff do not edit the column `as exported` of Bazaar's export, so they may safely hide it.
+  const exportedIndex = table.header.columns.get("exported");
+  if (exportedIndex !== undefined) mustBeVisible.delete(exportedIndex);
+  return [hiddenSheetQuestion(table), hiddenColumnsQuestion(table, mustBeVisible)];
+}
+
+/** Returns a function that tells whether the column at an index has a heading, but has not been read so far. */
+function createIgnoredTest({ headings }: TableHeader, conversion: RowConversion): (i: number) => boolean {
+  const indexesRead = conversion.columnIndexesRead();
+  return (i) => headings[i] !== "" && !indexesRead.has(i);
+}
+
+function fileWarnings(table: FoundTable<TableHeader>, conversion: RowConversion, job: Job): Finding[] {
+  const { header } = table;
+  // `quantityWarning` says that the file has several quantity columns. Only an edit keeps this warning. A delivery or
+  // a count gets a question about those columns instead.
+  const aboutHeader = header.warnings.filter((one) => job.kind === "edit" || one !== header.quantityWarning);
+  const warnings = [...unreadSheetWarnings(table), ...aboutHeader];
+  if (changesOnlyStock(job)) return warnings;
+  const unread = conversion.yesNoColumns.unread(createIgnoredTest(header, conversion));
+  if (unread.length === 0) return warnings;
+  return [
+    ...warnings,
+    finding.unreadColumn`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`,
+  ];
+}
+
+/** Whether a quantity in the file may be an item's total over several locations, and not the stock at one location. */
+function mayHaveSumsOverLocations(
+  { columns, perLocationColumns, shop }: TableHeader,
+  { groupsRowsIntoProducts }: RowConversion,
+  { location, requireLocation }: ItemFileOptions,
+): boolean {
+  if (columns.has("location") || location !== undefined) return false;
+  // A list of products may give each item's total over all locations. A shop's export of only the stock does not.
+  if (groupsRowsIntoProducts) return !shop?.format.listsOnlyStock;
+  // Any other table is in doubt only if the request demands locations, and no heading names a location.
+  return requireLocation === true && perLocationColumns.length === 0;
+}
+
+function quantityMeaningByLocation(
+  { headings, columns, perLocationColumns, shop }: TableHeader,
+  userColumnMapping: UserColumnMapping,
+): ItemFile["quantityMeaningAt"] {
+  // A shop's quantity excludes the *committed* units, which are sold but still on the shelf. If the file has
+  // a column for them, the `plan` stage adds them to the quantity. The sum is the units on hand.
+  const hasCommitted = shop?.format.committedHeadings?.some((one) => shop.columnIndexOf(one) !== undefined);
+  const quantityIndex = columns.get("quantity");
+  const quantityHeading = quantityIndex === undefined ? "" : (headings[quantityIndex] ?? "");
+  const mainColumnMeaning =
+    hasCommitted && !userColumnMapping.has("quantity")
+      ? "onHand"
+      : inferQuantityMeaning(quantityHeading, headings);
+  // In a heading such as `On hand @ north`, the text before the `@` says what the quantity means.
+  const meaningByLocation = new Map(
+    perLocationColumns.map(({ name, heading }) => [
+      nameKey(name),
+      inferQuantityMeaning(/^(.*?)@/.exec(heading)?.[1] ?? "", headings),
+    ]),
+  );
+  return (location) => meaningByLocation.get(nameKey(location)) ?? mainColumnMeaning;
+}
