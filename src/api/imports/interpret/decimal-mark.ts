@@ -19,30 +19,67 @@ import { isAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
- * Returns the file's decimal mark, or a finding that asks the user for it. `decimals` is the number of decimal places
- * in the market's prices. A number is *ambiguous* if its comma or point may separate either decimals or thousands.
- *
- * The evidence, strongest first:
- *
- * 1. `exportedMarks`: Bazaar's own export records each item's price in the column `as exported`. If that price is 1234
- *    and the price cell has the ambiguous `1,234`, the comma separates thousands, so the decimal mark is a point.
- * 2. `certainMarks`: A number has only one reading, such as `2,5`.
- * 3. `impliedMarks`: An ambiguous price has only one reading in its currency, such as `¥1,980`. If the import reads no
- *    prices, as in a delivery, the unambiguous numbers in the ignored columns of prices and amounts serve instead.
- *    Other ignored columns are no evidence, because `4.10` may be a date there.
+ * What the numbers of a file show. A number is *ambiguous* if its comma or point may separate decimals or thousands.
  */
+interface Evidence {
+  /**
+   * The strongest evidence. Bazaar's own export records each item's price in the column `as exported`. If that price is
+   * 1234 and the price cell has the ambiguous `1,234`, the comma separates thousands, so the decimal mark is a point.
+   */
+  readonly exportedMarks: ReadonlySet<DecimalMark>;
+  /** The marks of the numbers that have only one reading, such as `2,5`. */
+  readonly certainMarks: ReadonlySet<DecimalMark>;
+  /**
+   * The weakest evidence: an ambiguous price has only one reading in its currency, such as `¥1,980`. If the import
+   * reads no prices, as in a delivery, the unambiguous numbers in the ignored columns of prices and amounts serve
+   * instead. Other ignored columns are no evidence, because `4.10` may be a date there.
+   */
+  readonly impliedMarks: ReadonlySet<DecimalMark>;
+  /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
+  readonly priceSeparators: ReadonlySet<string | undefined>;
+  /** The question about the first ambiguous number, if there is one. */
+  readonly question: Finding | undefined;
+}
+
+/** The market's currency, and the number of decimal places in its prices. */
+interface Money {
+  readonly currency: string;
+  readonly decimals: number;
+}
+
+/** Returns the file's decimal mark, or a finding that asks the user for it. */
 export async function findDecimalMark(
   records: AsyncIterable<TableRecord>,
-  { columns, perLocationColumns, headings }: TableHeader,
-  { currency, decimals }: { readonly currency: string; readonly decimals: number },
+  header: TableHeader,
+  money: Money,
 ): Promise<DecimalMark | Finding> {
+  const evidence = await gatherEvidence(records, header, money);
+  if (evidence === undefined) return finding.unreadableFile`There are no rows below the column names.`;
+  const { exportedMarks, certainMarks, impliedMarks, priceSeparators, question } = evidence;
+  const [exportedMark, secondExportedMark] = exportedMarks;
+  if (exportedMark !== undefined && secondExportedMark === undefined) return exportedMark;
+  const [mark = ".", secondMark] = certainMarks.size > 0 ? certainMarks : impliedMarks;
+  // If no number is ambiguous, there is nothing to ask. A file without any evidence then gets the point.
+  if (question === undefined) return mark;
+  // In a currency with three decimals, the price `1.250` probably does not mean 1250. So the price stays ambiguous even
+  // if other numbers, such as `2,5`, use a decimal comma.
+  const isDoubtful = money.decimals === 3 && [...priceSeparators].some((separator) => separator !== mark);
+  const hasNoEvidence = certainMarks.size + impliedMarks.size === 0;
+  const isContradictory = secondMark !== undefined || secondExportedMark !== undefined;
+  return hasNoEvidence || isContradictory || isDoubtful ? question : mark;
+}
+
+/** Returns `undefined` if the table has no rows. */
+async function gatherEvidence(
+  records: AsyncIterable<TableRecord>,
+  { columns, perLocationColumns, headings }: TableHeader,
+  { currency, decimals }: Money,
+): Promise<Evidence | undefined> {
   const exportedMarks = new Set<DecimalMark>();
   const certainMarks = new Set<DecimalMark>();
   const impliedMarks = new Set<DecimalMark>();
-  /** The question about the first ambiguous number. */
-  let question: Finding | undefined;
-  /** The separators (comma or point) that occur in ambiguous prices such as `1,234`. */
   const priceSeparators = new Set<string | undefined>();
+  let question: Finding | undefined;
   /** Gives the mark that an ambiguous price implies in the currency. It is created for the first such price. */
   let impliedMarkOf: ReturnType<typeof priceDecimalMark> | undefined;
   const exportedIndex = columns.get("exported");
@@ -86,16 +123,5 @@ export async function findDecimalMark(
         if (readNumber(cell, { mark, decimals, currency }) === exportedPrice) exportedMarks.add(mark);
     }
   }
-  if (!hasRows) return finding.unreadableFile`There are no rows below the column names.`;
-  const [exportedMark, secondExportedMark] = exportedMarks;
-  if (exportedMark !== undefined && secondExportedMark === undefined) return exportedMark;
-  const [mark = ".", secondMark] = certainMarks.size > 0 ? certainMarks : impliedMarks;
-  // If no number is ambiguous, there is nothing to ask. A file without any evidence then gets the point.
-  if (question === undefined) return mark;
-  // In a currency with three decimals, the price `1.250` probably does not mean 1250. So the price stays ambiguous even
-  // if other numbers, such as `2,5`, use a decimal comma.
-  const isDoubtful = decimals === 3 && [...priceSeparators].some((separator) => separator !== mark);
-  const hasNoEvidence = certainMarks.size + impliedMarks.size === 0;
-  const isContradictory = secondMark !== undefined || secondExportedMark !== undefined;
-  return hasNoEvidence || isContradictory || isDoubtful ? question : mark;
+  return hasRows ? { exportedMarks, certainMarks, impliedMarks, priceSeparators, question } : undefined;
 }

@@ -125,6 +125,7 @@ export function createNonItemDetector(header: TableHeader, isDelivery: boolean):
       sums.sinceLastTotal = 0;
       return { skipReason: "it is the sum of rows above" };
     }
+    // An item's row with 0 units adds nothing, so there the word is harmless.
     if (saysTotal && (units > 0 || !hasItem))
       return finding.totalRow`This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.`;
     sums.ofLastItem = item === lastItem ? sums.ofLastItem + units : units;

@@ -73,14 +73,8 @@ export class UniqueNameWriter {
     this.#claimOrClearSku(cells, owner, warn);
     const rowName = shortenWithWarning(cleanCellText(cells.name ?? ""), "name", warn);
     const variantNames = variant && this.#writeProductAndOptions(cells, variant, warn);
-    if (pool !== undefined) {
-      // The variant has the pool as its component, so selling the variant takes one unit of the pool.
-      // The pool's own row asks for its name with the same id, so both rows get the same name.
-      const plainName = shortenText(cleanCellText(pool.name));
-      const { id, codeIfNameTaken } = pool;
-      const poolName = this.#itemNames.assignUniqueName(plainName, id, codeIfNameTaken, discardWarning);
-      cells.uses = writePairs([{ name: poolName, value: "1" }]);
-    }
+    // The variant has the pool as its component, so selling the variant takes one unit of the pool.
+    if (pool !== undefined) cells.uses = writePairs([{ name: this.#nameOfPool(pool), value: "1" }]);
     const name = rowName || variantNames?.name || "";
     const code = cells.sku || (item.codeIfNameTaken ?? item.id);
     cells.name = name === "" ? "" : this.#itemNames.assignUniqueName(name, owner, code, warn);
@@ -88,6 +82,16 @@ export class UniqueNameWriter {
     // fallback has the product's id between product and options: `Mug (mug-2) - Large`.
     if (rowName === "" && variantNames?.namesWithCode !== undefined) return variantNames.namesWithCode;
     return name === "" || code === "" ? undefined : { name: appendCodeToName(name, code) };
+  }
+
+  /** The pool's own row asks for its name with the same id, so both rows get the same name. */
+  #nameOfPool({ id, name, codeIfNameTaken }: NonNullable<ShopItem["pool"]>): string {
+    return this.#itemNames.assignUniqueName(
+      shortenText(cleanCellText(name)),
+      id,
+      codeIfNameTaken,
+      discardWarning,
+    );
   }
 
   /** Reserves the row's sku for the item `owner`. Empties the cell if the sku is too long, or another item has it. */

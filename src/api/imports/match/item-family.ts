@@ -10,6 +10,7 @@ import type { Pair } from "../cells/pair-list.ts";
  * - An item with size=M and color=red is in `withSameOptions`.
  * - An item with size=M, color=red and material=wool is in `withMoreOptions`.
  * - An item with only size=M, or with size=M and material=wool, is in `lackingAnOption`.
+ * - An item with size=M and colour=red is in `withSameOptions` too, because only the name of an option differs.
  * - An item with size=L contradicts the row, and is in none of these groups.
  */
 export interface ItemsByOptionsMatch {

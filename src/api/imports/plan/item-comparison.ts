@@ -125,10 +125,11 @@ function compareMatchedOnlyBySku(row: ItemFileRow, item: ItemRow, context: Compa
   const compared = compareWithExistingItem(row, item, context);
   // `isSameText` accepts a spreadsheet's conversions, such as `7` for `007`. Letter case must not matter here either.
   if (name === undefined || isSameText(name.toUpperCase(), item.name.toUpperCase())) return compared;
-  const belongsToOtherName = phrase`${{ sku }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
+  const keyWord = context.skusAreProductIds ? "id" : "sku";
+  const mismatch = phrase`The ${keyWord} ${{ sku }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
   if (context.skusAreProductIds)
-    return finding.skuConflict`The id ${belongsToOtherName} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`;
-  const warning = finding.uncertainMatch`The sku ${belongsToOtherName} The row is applied to that item, which keeps its name.`;
+    return finding.skuConflict`${mismatch} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`;
+  const warning = finding.uncertainMatch`${mismatch} The row is applied to that item, which keeps its name.`;
   // Only a comparison that succeeded has an `edit`. A refusal is returned without the warning.
   return "edit" in compared ? { ...compared, warning } : compared;
 }

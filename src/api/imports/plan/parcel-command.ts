@@ -11,7 +11,7 @@ import type { LineQuantities, PickedParts } from "../../../market/tables/order-e
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import type { ParcelRow } from "../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
 import { partsOfRow } from "../match/parcels/parts-of-row.ts";
 import type { ListedParts } from "../match/parcels/pick-list.ts";
 
@@ -68,6 +68,7 @@ export function commandFromRows(parcel: ImportedParcel): FulfillCommand | Findin
     return finding.parcelConflict`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
   const locationsDiffer = new Set(rows.map((row) => foldName(row.location ?? ""))).size > 1;
   const hasOneLocation = !locationsDiffer && location !== undefined;
+  // No pick list is read for a market that is too old to accept `parts`.
   const marketAcceptsParts = parcel.restOfPickList !== undefined;
   const parts =
     marketAcceptsParts && !hasOneLocation ? rows.flatMap((row) => partsOfRow(state.order, row)) : [];

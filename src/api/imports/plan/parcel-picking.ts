@@ -18,7 +18,7 @@ import { currentTracking } from "../../../market/changes/shown-order.ts";
 import type { LineQuantities, PickedParts } from "../../../market/tables/order-events.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import type { ParcelRow } from "../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
 import { partsOfRow } from "../match/parcels/parts-of-row.ts";
 import {
   currentPickList,

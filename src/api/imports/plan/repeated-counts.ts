@@ -62,7 +62,7 @@ function mayHaveSubtotal(rows: Rows): boolean {
 /** Whether the rows can be added up without asking. */
 function hasOneMeaning(rows: Rows): boolean {
   if (rows.length === 1 || sumOf(rows) === 0) return true;
-  const areAllDifferentBins = lastOfEachBin(rows.filter(hasBin)).length === rows.length;
+  const areAllDifferentBins = rows.every(hasBin) && new Set(rows.map(({ bin }) => bin)).size === rows.length;
   return areAllDifferentBins && !mayHaveSubtotal(rows);
 }
 
@@ -71,7 +71,8 @@ function withoutTotals(rows: Rows): Rows {
   let [sinceSubtotal, all] = [0, 0];
   return rows.filter(({ quantity }) => {
     const isTotal = quantity > 0 && (quantity === sinceSubtotal || quantity === all);
-    [sinceSubtotal, all] = isTotal ? [0, all] : [sinceSubtotal + quantity, all + quantity];
+    sinceSubtotal = isTotal ? 0 : sinceSubtotal + quantity;
+    if (!isTotal) all += quantity;
     return !isTotal;
   });
 }

@@ -54,8 +54,10 @@ const isCausedByFile = ({ status }: Problem): boolean => [404, 409, 422].include
 /** Whether another import or an edit of items interfered: `import-in-progress` or `import-dropped`. */
 const isCausedByConcurrentChange = ({ reason }: Problem): boolean => reason.startsWith("import-");
 
-/** The log position of an applied import (a number), an error (an object), or `undefined` if nothing was sent. */
+/** The log position of an applied import, an error, or `undefined` if nothing was sent. */
 type Outcome = Position | Problem | undefined;
+
+const isError = (outcome: Outcome): outcome is Problem => typeof outcome === "object";
 
 export class ItemImporter {
   readonly #context: RouteContext;
@@ -109,7 +111,7 @@ export class ItemImporter {
     const outcome = earlierDelivery
       ? await this.#skipDelivery(planned, earlierDelivery, dryRun)
       : await this.#submit(http, planned, options);
-    if (typeof outcome === "object") {
+    if (isError(outcome)) {
       if (earlierDelivery) return respondProblem(http, outcome);
       // The market may have refused because another request has just added a delivery with this name. The import then
       // starts again. The new plan finds that delivery, so this request is answered like any repeated delivery.
@@ -122,7 +124,7 @@ export class ItemImporter {
       else if (dryRun && isCausedByFile(outcome)) findings.add(marketRefusalFinding(outcome));
       else return respondProblem(http, outcome);
     }
-    const headers = typeof outcome === "number" ? addPositionHeader([], outcome) : [];
+    const headers = outcome === undefined || isError(outcome) ? [] : addPositionHeader([], outcome);
     return respondData(http, JSON.stringify({ dryRun, ...buildImportSummary(planned) }), headers);
   }
 

@@ -8,7 +8,7 @@ import type { OrderRow } from "../../../../market/tables/rows.ts";
 import { foldName } from "../../../../market/values/names.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 
 /**
  * Returns a finding if a row gives one line's number and another line's item: `line` says 1, but the sku is on line 0.

@@ -5,7 +5,7 @@
 import { unitsByItem, unitsTakenByLine } from "../../../../market/changes/parcel-parts.ts";
 import type { PickedParts } from "../../../../market/tables/order-events.ts";
 import type { OrderRow } from "../../../../market/tables/rows.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 
 /**
  * Matches one entry of a cell in the column `parts`, such as `2 x Tea (north), 1 x Mug (south)`. It captures the

@@ -19,7 +19,7 @@ import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import type { RecordedEvent } from "../../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { foldName } from "../../../../market/values/names.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 import { partsOfRow } from "./parts-of-row.ts";
 
 export type Parcel = RecordedEvent<"order-fulfilled">;

@@ -8,7 +8,7 @@
 import { activeFulfillments, parcelsWithTracking } from "../../../../features/orders/fulfillments.ts";
 import type { PickedParts } from "../../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 import {
   hasUnitsOf,
   locationNames,

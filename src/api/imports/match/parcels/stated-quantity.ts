@@ -5,7 +5,7 @@
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import type { LineQuantities } from "../../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 
 /** Whether the rows' stated quantities agree with the units that the parcel has. True if no row states one. */
 export function agreesWithStatedQuantity(

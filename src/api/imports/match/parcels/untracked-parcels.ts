@@ -7,7 +7,7 @@ import { activeFulfillments } from "../../../../features/orders/fulfillments.ts"
 import { currentTracking } from "../../../../market/changes/shown-order.ts";
 import { eventsOfKind, type LineQuantities } from "../../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import type { ParcelRow } from "../../interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
 import type { Parcel } from "./recorded-parcels.ts";
 import { agreesWithStatedQuantity } from "./stated-quantity.ts";
 

@@ -1,0 +1,164 @@
+/**
+ * Shows the *plan* of an import, which is the reply to a dry run: what the file would add and change, and its problems
+ * and warnings. Those may offer *remedies*, which change the request's query parameters through `controls`.
+ */
+import type { JSX } from "preact";
+import { termKindOf } from "../../market/items/term-declarations.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
+import { formatInteger, plural } from "../shared/format.ts";
+import { ActionButton, Section } from "../shared/parts.tsx";
+import { formatDateTime } from "./days.ts";
+import { type Controls, FindingList } from "./file-findings.tsx";
+import { fieldLabel } from "./import-columns.tsx";
+import { type Api, useOffice } from "./office.ts";
+import { DataTable, DescriptionList } from "./pieces.tsx";
+
+export type ImportPlan = Api["Imported"];
+type PlannedChange = ImportPlan["changes"][number];
+type ChangedValue = NonNullable<ImportPlan["preview"]>[number];
+
+/** What a file can be imported for. */
+export const importJobLabels = {
+  edit: "Edit items",
+  receive: "Receive a delivery",
+  count: "Count the stock",
+} as const;
+
+/** The CSS classes of a table cell that is aligned right, and hidden on narrow screens. */
+const numberOnWideScreens = "number extra";
+
+/** The values of existing items that would change, as the reply sorts them: the largest relative changes come first. */
+function ChangedValues({ plan }: { plan: ImportPlan }): JSX.Element {
+  const { preview: listedValues = [], previewCount: valueCount = 0 } = plan;
+  const { money } = useOffice();
+  const label = ({ field, location }: ChangedValue): string =>
+    field === "onHand" ? `On hand at ${location}` : fieldLabel(field === "priceMinor" ? "price" : field);
+  const show = (field: string, value: ChangedValue["before"]): string => {
+    if (typeof value === "boolean") return value ? "yes" : "no";
+    if (typeof value !== "number") return value ?? "none";
+    if (termKindOf(field) === "time") return formatDateTime(new Date(value).toISOString());
+    return field === "priceMinor" ? money(value) : formatInteger(value);
+  };
+  return (
+    <>
+      <DataTable<ChangedValue>
+        label="Changed values"
+        rows={listedValues}
+        empty=""
+        columns={[
+          ["Item", ({ name }) => name],
+          ["Value", label],
+          ["Before", ({ field, before }) => show(field, before)],
+          ["After", ({ field, after }) => <strong>{show(field, after)}</strong>],
+          ["Line", ({ line }) => line, numberOnWideScreens],
+        ]}
+      />
+      {valueCount > listedValues.length && (
+        <p>… and {plural(valueCount - listedValues.length, "more value")}.</p>
+      )}
+    </>
+  );
+}
+
+/** Says what a delivery does to the stock. `alreadyAddedAt` is set if a delivery of this name was received before. */
+export function deliveryText(
+  { name, units, skippedUnits, alreadyAddedAt }: NonNullable<ImportPlan["delivery"]>,
+  verb: "will add" | "added",
+): string {
+  const effect = alreadyAddedAt
+    ? `already added ${plural(units, "unit")} on ${formatDateTime(alreadyAddedAt)}. Nothing is added again.`
+    : `${verb} ${plural(units, "unit")} to the stock.`;
+  const advice = ` To add the ${plural(skippedUnits, "skipped unit")}, receive only their rows under another name.`;
+  return `The delivery “${name}” ${effect}${skippedUnits > 0 ? advice : ""}`;
+}
+
+/**
+ * Shows the plan and the "Import" button. `lacksLocation` is set until the user has said where the file's units lie.
+ */
+export function PlanSection(props: {
+  plan: ImportPlan;
+  lacksLocation: boolean;
+  controls: Controls;
+  carryOut(): Promise<void>;
+}): JSX.Element {
+  const { plan, lacksLocation, controls, carryOut } = props;
+  const { money } = useOffice();
+  const { added, changed, problemCount, keptStocks, unknownItems, unknownCount = 0 } = plan;
+  const totalUnitsText = ({ values }: PlannedChange): string => {
+    // An item has its units under `quantity`, or under keys such as `quantity @ north`.
+    const quantities = Object.entries(values)
+      .filter(([field]) => field.startsWith("quantity"))
+      .map(([, quantity]) => Number(quantity));
+    return quantities.length > 0 ? formatInteger(sum(quantities)) : "";
+  };
+  const newItems = plan.changes.filter(({ kind }) => kind === "added");
+  // `doubtfulLocations` are locations of the file that may be existing ones under another name.
+  const canImport = problemCount === 0 && added + changed > 0 && !lacksLocation && !plan.doubtfulLocations;
+  return (
+    <Section
+      title="Preview"
+      aside={
+        <ActionButton
+          label="Import"
+          busyLabel={`Importing ${plural(added + changed, "item")} …`}
+          kind="primary"
+          disabled={!canImport}
+          run={carryOut}
+        />
+      }
+    >
+      <DescriptionList
+        kind="figures"
+        pairs={[
+          ["New", formatInteger(added)],
+          ["Changed", formatInteger(changed)],
+          ["Unchanged", formatInteger(plan.unchanged)],
+          ["Skipped", plan.skipped > 0 && formatInteger(plan.skipped)],
+          ["Problems", formatInteger(problemCount)],
+        ]}
+      />
+      {problemCount > 0 && (
+        <p role="alert">
+          Nothing can be imported until the problems are fixed, in the file or by the choices on this page.
+        </p>
+      )}
+      {plan.delivery && problemCount === 0 && <p>{deliveryText(plan.delivery, "will add")}</p>}
+      {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
+      {plan.doubtfulLocations && <p role="alert">Say below what each location is.</p>}
+      {keptStocks > 0 && (
+        <p>
+          The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To change
+          their stock, choose “{importJobLabels.receive}” or “{importJobLabels.count}” above.
+        </p>
+      )}
+      <FindingList findings={plan.problems} count={problemCount} tone="bad" controls={controls} />
+      <FindingList findings={plan.warnings} count={plan.warningCount} controls={controls} />
+      {unknownItems && (
+        <details>
+          <summary>{plural(unknownCount, "unknown item")} skipped</summary>
+          <ul class="remarks">
+            {unknownItems.map(({ line, sku, name }) => (
+              <li key={line}>{`Line ${line}: ${sku ?? ""} ${name ?? ""}`}</li>
+            ))}
+          </ul>
+        </details>
+      )}
+      {plan.ignoredColumns.length > 0 && <p>Ignored columns: {plan.ignoredColumns.join(", ")}.</p>}
+      {added + changed + problemCount === 0 && <p class="empty">The file changes nothing.</p>}
+      {Boolean(plan.previewCount) && <ChangedValues plan={plan} />}
+      {newItems.length > 0 && (
+        <DataTable<PlannedChange>
+          label="The first new items"
+          rows={newItems}
+          empty=""
+          columns={[
+            ["New item", ({ name }) => name],
+            ["Line", ({ line }) => line, numberOnWideScreens],
+            ["Price", ({ values }) => "priceMinor" in values && money(Number(values.priceMinor)), "number"],
+            ["Units", totalUnitsText, "number"],
+          ]}
+        />
+      )}
+    </Section>
+  );
+}
