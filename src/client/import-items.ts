@@ -58,13 +58,13 @@ async function upload<Summary>(
     typeof file === "string"
       ? [file, "text/csv; charset=utf-8"]
       : [new Uint8Array(file), "application/octet-stream"];
-  const what = {
+  const request = {
     ...api.request("POST", path, undefined, { "content-type": type }),
     body,
   };
   const key = api.newKey();
   const effect = dryRun ? ({ kind: "read" } as const) : ({ kind: "change", key } as const);
-  const reply = await api.sender.send(what, effect, { delayMs: uploadExtraTimeMs });
+  const reply = await api.sender.send(request, effect, { delayMs: uploadExtraTimeMs });
   const parse = ({ data }: Fields) => ({ kind: "imported", ...parseSummary(data) }) as const;
   return { ...changeResult(reply, key, parse), key, facts: reply.facts };
 }

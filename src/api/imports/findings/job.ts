@@ -41,7 +41,9 @@ export function baseKindOf({ kind }: Job): JobKind {
 
 export const addsToStock = (job: Job): boolean => baseKindOf(job) === "receive";
 export const replacesStock = (job: Job): boolean => baseKindOf(job) === "count";
+/** Whether the import leaves names, prices and all other fields alone. */
 export const changesOnlyStock = (job: Job): boolean => addsToStock(job) || job.kind === "count";
+/** These two jobs choose their columns by contents as well as headings, and ask if in doubt. */
 export const isReceiveOrCount = ({ kind }: Job): boolean => kind === "receive" || kind === "count";
 
 /** Whether a finding with this code stops the import. One that does not is reported as a warning. */

@@ -1,6 +1,6 @@
 /**
  * Checks whether an imported table may mean something other than the import assumes. Each doubt becomes a question
- * for the user. For example, the user imports this table as a delivery:
+ * for the user. For example, the user imports this table with the parameter `delivery`:
  *
  *     Item   Qty   Qty received
  *     Mug    10    8
@@ -8,11 +8,13 @@
  * Both `Qty` and `Qty received` could be the quantity, so they are *candidates*. Their numbers differ, which raises
  * the question "Which column has the units that arrived?". If both columns said 10, that question would not arise.
  *
- * The caller decides whether a question stops the import or becomes a warning. This file serves all jobs on items
- * except `receive` and `count`, whose questions are in stock-file.ts.
+ * This file serves edits of items, and the two older ways to change the stock: the parameters `delivery` and
+ * `setStock`. Those two cannot be answered, so the caller shows each of their questions as a warning. The newer ways,
+ * `job=receive` and `job=count`, run the same checks in stock-file.ts.
  */
 
 import { type Finding, finding } from "../findings/finding.ts";
+import { addsToStock, replacesStock } from "../findings/job.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
 import { findCandidateColumns } from "./candidate-columns.ts";
@@ -32,11 +34,11 @@ export async function findFileQuestions(
   table: FoundTable<TableHeader>,
   options: QuestionOptions,
 ): Promise<Questions> {
-  const { kind } = options.job;
+  const { job } = options;
   const hasQuantities = quantityColumnIndexes(table.header).length > 0;
-  if (kind === "receive-without-questions") return await deliveryQuestions(table, options);
+  if (addsToStock(job)) return await deliveryQuestions(table, options);
   // A file without quantities changes no stock, so it is checked like an edit.
-  if (kind === "edit-and-set-stock" && hasQuantities) return await countQuestions(table, options);
+  if (replacesStock(job) && hasQuantities) return await countQuestions(table, options);
   return editQuestions(table, options);
 }
 
@@ -82,7 +84,10 @@ function possibleInvoiceQuestion(table: FoundTable<TableHeader>, currency: strin
   return finding.possibleInvoice`${question.words}`.with(question.details);
 }
 
-/** Finds the candidates, and builds two questions: "Are the hidden rows meant too?" and "Which column is meant?". */
+/**
+ * Finds the candidates, and builds two questions: "Are the hidden rows meant too?" and "Which column is meant?". `kind`
+ * says whether the file adds to the stock ("receive") or replaces it ("count").
+ */
 async function checkCandidates(
   kind: "receive" | "count",
   table: FoundTable<TableHeader>,

@@ -7,6 +7,7 @@
  *     size L of the product `blue-mug`      system, blue-mug     L
  *     the variant V7 of the product P3      system, P3           V7
  *     the product 17, which is named `Mug`  system, 17, Mug      17
+ *     size L of that product 17             system, 17, Mug      17, L
  *
  * `blue-mug`, `P3` and `17` are *product keys*. A key that is a number is hashed with the name, because two merchants
  * can both have a product 17.
@@ -54,6 +55,7 @@ export function findShopKeys(platform: Platform, item: ShopItem, cells: FieldTex
 
 function keysFromIds(platform: Platform, item: ShopItem, cells: FieldTexts): ShopKeys | undefined {
   const { system } = platform;
+  // `item.id` is either the item's `ownId`, such as `V7`, or is composed of its product key and its option values.
   const { productKey, ownId, optionValues } = splitIdentity(item);
   const productName = item.variant?.product ?? cells.name ?? "";
   const hasGlobalId = platform.hasGloballyUniqueIds && item.id !== "";
@@ -64,31 +66,36 @@ function keysFromIds(platform: Platform, item: ShopItem, cells: FieldTexts): Sho
 
   const isKeyNumber = isNumericKey(system, productKey);
   const handle = sourceDigest(isKeyNumber ? [system, productKey, productName] : [system, productKey]);
-  // The id of an item without variants is its product key. It is hashed again only in the last case of the table above.
-  const idToHash = item.variant || isKeyNumber ? ownId : undefined;
-  const variant = sourceDigest(idToHash === undefined ? optionValues.filter(isRealOptionValue) : [idToHash]);
+  // A product without variants may have `blue-mug` as its id. That is only its product key, which `handle` covers.
+  const isKnownById = ownId !== undefined && (item.variant !== undefined || isKeyNumber);
+  const variant = sourceDigest(isKnownById ? [ownId] : optionValues.filter(isRealOptionValue));
   const keys: ShopKeys = {
-    knownBy: idToHash !== undefined ? "id" : platform.hasNoIds ? "name" : "options",
+    knownBy: isKnownById ? "id" : platform.hasNoIds ? "name" : "options",
     productKey,
     source: { system, handle, variant },
     alternativeSources: [],
   };
-  // A platform's generated ids and its numbers stay the same when a product is renamed. A key like `blue-mug` may not.
-  const isIdPermanent = hasGlobalId || (isKeyNumber && item.id !== "");
-  return isIdPermanent ? withPermanentId(keys, item.id, platform) : keys;
+  // Generated ids and numbers stay the same when a product is renamed, although its `handle` changes. A later import
+  // can then find the item by its `permanentId`. An id of only digits never counts as globally unique.
+  if (hasGlobalId && /\D/.test(item.id)) return withUniqueId(keys, item.id);
+  return hasGlobalId || (isKeyNumber && item.id !== "") ? withNumberedId(keys, item.id) : keys;
 }
 
-/** Adds the digest of the item's id, by which a later import finds the item even if renaming has changed `handle`. */
-function withPermanentId(keys: ShopKeys, id: string, { system, hasGloballyUniqueIds }: Platform): ShopKeys {
-  // An id that has only digits never counts as unique, because another merchant may use the same number.
-  const permanentId = { digest: sourceDigest([id]), isGloballyUnique: hasGloballyUniqueIds && /\D/.test(id) };
-  if (permanentId.isGloballyUnique) {
-    // An earlier file may have listed the item without a product. The id then served as the product key.
-    const sourceWithoutProduct = { system, handle: sourceDigest([system, id]), variant: "" };
-    return { ...keys, permanentId, alternativeSources: [sourceWithoutProduct] };
-  }
-  // That later import searches the stored `variant` digests for the id's. For "size L of the product 17", `variant`
-  // must therefore hash both 17 and L. The source that hashes only L becomes an alternative.
+function withUniqueId(keys: ShopKeys, id: string): ShopKeys {
+  const { system } = keys.source;
+  // An earlier file may have listed the item without a product. The id then served as the product key.
+  const sourceWithoutProduct = { system, handle: sourceDigest([system, id]), variant: "" };
+  const permanentId = { digest: sourceDigest([id]), isGloballyUnique: true };
+  return { ...keys, permanentId, alternativeSources: [sourceWithoutProduct] };
+}
+
+/**
+ * Handles the last two lines of the table above. The market can search only the stored `variant` digests for an id, so
+ * `variant` must hash the whole id: the composed "17, L", and not just L. The source with just L becomes an
+ * alternative.
+ */
+function withNumberedId(keys: ShopKeys, id: string): ShopKeys {
+  const permanentId = { digest: sourceDigest([id]), isGloballyUnique: false };
   const source = { ...keys.source, variant: permanentId.digest };
   return { ...keys, permanentId, source, alternativeSources: [keys.source] };
 }

@@ -5,7 +5,7 @@
  *     Mug    7     4       28
  *
  * `Qty` and `Amount` are both *candidates* for the quantity. A candidate with a heading like `Amount` is a *suspect*,
- * unless the import has already taken it for the quantity. In a table with a price column, either sign shows money:
+ * unless the import has already taken it for the quantity. In a table with a price column, either of these shows money:
  * - Line totals: every cell is the row's price times a candidate that is no suspect, as 28 is 4 times 7.
  * - Decimals: some cell is a fraction (7.50), or has two decimals (12.00) while another candidate's cell has not (3).
  */

@@ -142,6 +142,7 @@ export class ShopRowConverter {
     const fallbackNames = this.#nameWriter.writeNames(cells, item, warn);
     return {
       ...(fallbackNames && { fallbackNames }),
+      ...(fallbackNames?.product && { isNamedAfterProduct: true }),
       ...(shopExportIdentity && { shopExportIdentity }),
       ...(optionColumnsIdentity && { optionColumnsIdentity }),
       // An earlier import may have called the item `Mug - Regular`, while `Mug` still had further variants.

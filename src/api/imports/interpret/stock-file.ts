@@ -144,7 +144,7 @@ const mayAllBeWrong = (candidates: readonly QuantityCandidate[]): boolean =>
   candidates.every(({ heading }) => isBinOrSiteHeading(heading) || saysOtherQuantity(heading)) ||
   (candidates.length > 1 && !candidates.some(({ heading }) => suggestsQuantity(heading)));
 
-/** The checks that must wait until the quantity's column is settled. Each gives a finding or `undefined`. */
+/** The checks that need to know the quantity's column. Each gives a finding or `undefined`. */
 async function checkChosenQuantity(
   table: FoundTable<TableHeader>,
   { candidates, chosen, question }: QuantityChoice,
@@ -152,12 +152,14 @@ async function checkChosenQuantity(
   asksAboutHiddenRows: boolean,
 ): Promise<(Finding | undefined)[]> {
   const { kind, userColumnMapping } = options;
+  // If the user has not picked a column, all candidates have the same numbers, and each of their headings is a hint.
   const headingsInUse = (question === "answered" ? [chosen] : candidates).map(({ heading }) => heading);
   const readsGuessedColumn = !userColumnMapping.has("quantity") && isHeaderQuantity(table.header, chosen);
   return [
     // Does a heading suggest another job, as `Counted` does in a delivery?
     otherJobQuestion(kind, table, headingsInUse),
-    // Do the numbers count single units? This check waits, because the doubtful numbers may all be in hidden rows.
+    // Do the numbers count single units? The doubtful numbers may all be in hidden rows, so this is asked only in the
+    // next request, once the user has answered whether those rows are read.
     asksAboutHiddenRows ? undefined : await unitsQuestion(table, chosen.columnIndexes, options),
     // Did staff type their count under `on hand read-only` of Bazaar's export, instead of under `quantity`?
     kind === "count" && readsGuessedColumn ? await editedOnHandQuestion(table, chosen) : undefined,
@@ -175,16 +177,7 @@ function undeliveredWarning(read: QuantityCandidate, all: readonly QuantityCandi
   return finding.stockMeaning`The column ${{ heading: other.heading }} has a total of ${{ units: other.units }}, which is not deducted. If ${{ quantity: read.heading }} includes those units, leave only the units that arrived in it. ${adviceIfImportWasWrong.receive}`;
 }
 
-/**
- * Opens the file with `candidate` as its quantity column.
- *
- * A column that the user has picked is read as it stands, just as if the user had mapped it. The import then does not
- * doubt a heading such as `Qty (kg)`, and does not suspect 0 and 1 of meaning no and yes. While the question is open,
- * each candidate is read as it would be once picked.
- *
- * The export of a shop platform has its own rules for its quantity column, such as Shopify's "on hand less committed".
- * Those rules apply to that column whether or not the user has picked it, and never to another column.
- */
+/** Opens the file with `candidate` as its quantity column. */
 function openReading(
   table: FoundTable<TableHeader>,
   candidate: QuantityCandidate,
@@ -193,13 +186,28 @@ function openReading(
 ): Promise<ItemFile | Finding> {
   const isInHeader = isHeaderQuantity(table.header, candidate);
   const header = isInHeader ? table.header : withQuantityColumn(table.header, candidate);
-  const isReadAsItStands = header.shop ? !isInHeader : question !== "not needed";
-  if (!isReadAsItStands) return openFoundTable({ ...table, header }, options);
+  if (!countsAsMapped(header, isInHeader, question)) return openFoundTable({ ...table, header }, options);
   const userColumnMapping = new Map(options.userColumnMapping).set("quantity", candidate.heading);
   return openFoundTable(
     { ...table, header: { ...header, quantityMayBeYesNo: false } },
     { ...options, userColumnMapping },
   );
+}
+
+/**
+ * Whether a candidate is treated as if the user had mapped it with `--column`. The import takes a mapped column
+ * literally: it does not doubt a heading such as `Qty (kg)`, does not suspect 0 and 1 of meaning no and yes, and
+ * applies no shop platform's formula to the cells.
+ */
+function countsAsMapped(
+  header: TableHeader,
+  isInHeader: boolean,
+  question: QuantityChoice["question"],
+): boolean {
+  // A shop's formula, such as Shopify's "on hand less committed", must apply to the shop's own column, and to no other.
+  if (header.shop) return !isInHeader;
+  // Answering the question is as deliberate as mapping. An open question's readings show what each answer would give.
+  return question === "answered" || question === "open";
 }
 
 /** Whether the header already has the candidate as its quantity, by the user's mapping or a heading such as `Qty`. */

@@ -4,6 +4,7 @@
  *
  * An item's *source* is what the market has stored about the row that added or updated it: the exporting `system`, such
  * as Shopify, a digest for the product (`handle`), and a digest for the item within that product (`variant`).
+ * That *item digest* hashes the item's id in the shop, or else its options.
  */
 
 import type { ItemSource } from "../../../features/imports/sources.ts";
@@ -17,8 +18,8 @@ import { productNameOf } from "./item-likeness.ts";
 
 export const isSameProduct = (a: ItemSource, b: ItemSource): boolean => a.handle === b.handle;
 
-/** Whether two sources have the same id or options, whatever their products are. */
-export const hasSameItemKey = (a: ItemSource, b: ItemSource): boolean => a.variant === b.variant;
+/** Whether two sources have the same item digest, whatever their products are. */
+export const hasSameItemDigest = (a: ItemSource, b: ItemSource): boolean => a.variant === b.variant;
 
 /** Returns the source that an item has if it belongs to the same product as `other`. */
 export const movedToProductOf = (source: ItemSource, other: ItemSource): ItemSource => ({
@@ -71,13 +72,13 @@ export class CandidateItems {
     return this.#bySource.get(sourceKey(source));
   }
 
-  /** Returns the items whose source has this digest of an id. */
+  /** Returns the items whose source has this item digest. */
   withItemDigest(digest: string): readonly ItemRow[] {
     return this.#byItemDigest.get(digest) ?? [];
   }
 
   /** Returns the items whose source has the same product as this source. */
-  importedWithProductOf(source: ItemSource): readonly ItemRow[] {
+  withHandleOf(source: ItemSource): readonly ItemRow[] {
     return this.#byProductDigest.get(source.handle) ?? [];
   }
 

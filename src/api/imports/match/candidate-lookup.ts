@@ -11,7 +11,7 @@
  * `system`, a digest for the product (`handle`), and a digest for the item within it (`variant`).
  */
 
-import type { ItemSource } from "../../../features/imports/sources.ts";
+import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { exceedsNameLength } from "../../../market/values/names.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
@@ -53,32 +53,40 @@ const identityOf = (row: ItemFileRow) => row.shopExportIdentity ?? row.optionCol
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
-/** Step 1: finds the items of the rows' products. Returns their sources, keyed by item id. */
+/**
+ * Step 1: finds the items of the rows' products. Returns their sources, keyed by item id.
+ *
+ * A row's product may be in the market under its plain name, `Mug`, or with the shop's id appended, as `Mug (mug-2)`.
+ */
 async function lookUpRelatives(rows: readonly ItemFileRow[], market: MarketLookup): Promise<SourcesByItem> {
-  // A shop may have its own id for an item. The digest of that id may be stored as the source's `variant`.
-  const itemIdDigests = distinct(rows.map((row) => row.shopExportIdentity?.permanentId?.digest));
-  // A row with options is compared with every variant of its product.
-  const productNames = distinct(
-    rows.flatMap(({ optionColumnsIdentity }) => [
-      optionColumnsIdentity?.plainNames.product,
-      optionColumnsIdentity?.namesWithId.product,
-    ]),
-  );
-  const byIdOrProduct =
-    itemIdDigests.length + productNames.length > 0
-      ? await market.sourcesWithAllVariants({ variants: itemIdDigests, products: productNames })
-      : [];
+  const byIdOrVariant = await lookUpByIdsAndAllVariants(rows, market);
   const handles = distinct([
     ...rows.map((row) => identityOf(row)?.source.handle),
     // An earlier import may have stored another handle for the same row.
     ...rows.flatMap((row) => row.shopExportIdentity?.alternativeSources.map(({ handle }) => handle)),
     // The handle of an item that was just found leads to the other variants of its product.
-    ...byIdOrProduct.map(({ source }) => source?.handle),
+    ...byIdOrVariant.map(({ source }) => source?.handle),
   ]);
-  // For the other products, one variant is enough to show that the name is taken.
+  // This query returns only the first variant of each named product, which is enough to show that the name is taken.
   const products = distinct(possibleNamePairs(rows).map(({ product }) => product));
   const byHandleOrProduct = await market.sources({ ids: [], handles, products });
-  return new Map([...byIdOrProduct, ...byHandleOrProduct].map(({ item: id, source }) => [id, source]));
+  return new Map([...byIdOrVariant, ...byHandleOrProduct].map(({ item: id, source }) => [id, source]));
+}
+
+/** Finds the items that have a row's id from its shop, and all variants of the products of rows with option columns. */
+async function lookUpByIdsAndAllVariants(
+  rows: readonly ItemFileRow[],
+  market: MarketLookup,
+): Promise<FoundSource[]> {
+  // The digest of such an id is stored as the source's `variant`.
+  const variants = distinct(rows.map((row) => row.shopExportIdentity?.permanentId?.digest));
+  const identities = rows.flatMap((row) => row.optionColumnsIdentity ?? []);
+  const products = distinct(
+    identities.flatMap(({ plainNames, namesWithId }) => [plainNames.product, namesWithId.product]),
+  );
+  return variants.length + products.length > 0
+    ? await market.sourcesWithAllVariants({ variants, products })
+    : [];
 }
 
 /** Step 2: lists the ids, names and skus of the items to fetch, including the ids from step 1. */
@@ -110,8 +118,8 @@ function itemKeys(rows: readonly ItemFileRow[], idsOfRelatives: Iterable<number>
 }
 
 /**
- * Lists each item name that the rows may get, paired with its product's name. Besides `Mug - Large` of `Mug`, these are
- * the names that are used if `Mug` is taken, such as `Mug (mug-2) - Large` of `Mug (mug-2)`.
+ * Lists each item name that the rows may get, paired with its product's name: the plain `Mug - Large` of `Mug`, a
+ * fallback with the sku such as `Mug (SKU-7)`, and a name with the shop's id such as `Mug (mug-2) - Large`.
  */
 function possibleNamePairs(rows: readonly ItemFileRow[]): readonly Partial<ItemAndProductNames>[] {
   // A row serves as a pair, because it has the fields `name` and `product`.
@@ -136,7 +144,8 @@ async function lookUpVariantsOfContradictoryRows(
       return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
     }),
   );
-  if (products.length === 0 || !market.allowsCorrections) return [];
+  if (products.length === 0) return [];
   const variants = await market.sourcesWithAllVariants({ variants: [], products });
-  return market.items({ ids: variants.map(({ item: id }) => id), names: [], skus: [] });
+  const ids = variants.map(({ item: id }) => id);
+  return ids.length === 0 ? [] : await market.items({ ids, names: [], skus: [] });
 }

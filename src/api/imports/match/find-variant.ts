@@ -1,11 +1,12 @@
 /**
  * Finds the existing item for a row of a table with option columns such as `Size`, when no sku has matched the row.
- * The examples are for the row `Mug` in size `Large`. Its *family* is the market's mugs in all sizes.
+ * The examples are for the row `Mug` in size `Large`. Its *family* is the items that are known to be mugs of some size:
+ * the variants of the product `Mug`, and the items that earlier rows `Mug` have added.
  *
- * Reading the file has given the row a `name`, which depends on the file's other rows:
- * - `Mug`, if no other row has that name.
- * - `Mug - Large`, if other rows have other sizes.
- * - A name with a *code*, such as `Mug (SKU-7)`, if the name alone does not tell the row from another one.
+ * Reading the file has given the row a name. Its `nameForm` depends on the file's other rows:
+ * - "bare": `Mug`, if no other row has that name.
+ * - "with options": `Mug - Large`, if other rows have other sizes.
+ * - "with code": `Mug (SKU-7)`, if the name alone does not tell the row from another one.
  */
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -14,23 +15,22 @@ import type { VariantSearch } from "./variant-search.ts";
 
 /** Returns the row's item, if any. `matchedIds` are the ids of the items that earlier rows have matched. */
 export function findVariant(search: VariantSearch, matchedIds: ReadonlySet<number>): ItemRow | undefined {
-  return findByNameWithCode(search) ?? findByOptions(search, matchedIds) ?? findByName(search);
-}
-
-/**
- * An earlier import may have called the item `Mug (SKU-7)`, because `Mug` was taken. No other row can mean that item.
- */
-function findByNameWithCode({ row, candidates }: VariantSearch): ItemRow | undefined {
-  return row.fallbackNames && candidates.withName(row.fallbackNames.name);
+  const { row, nameForm, candidates } = search;
+  // If `Mug` was taken, an earlier import has used the row's fallback name, `Mug (SKU-7)`. No other row can mean that
+  // item.
+  const byFallbackName = row.fallbackNames && candidates.withName(row.fallbackNames.name);
+  if (byFallbackName) return byFallbackName;
+  const inFamily = nameForm === "with code" ? findAmongNamesakes(search, matchedIds) : findByOptions(search);
+  if (inFamily) return inFamily;
+  // The item may be outside the family, because somebody has entered it by hand, or has renamed its product.
+  if (nameForm === "bare") return findOutsideFamily(search);
+  // A name with a suffix is specific enough to be trusted.
+  return candidates.withName(search.rowWithMarketNames.name ?? "");
 }
 
 /** Picks the item of the family whose options fit the row. */
-function findByOptions(search: VariantSearch, matchedIds: ReadonlySet<number>): ItemRow | undefined {
-  const { row, identity, variantNames, byOptions } = search;
+function findByOptions({ row, variantNames, byOptions }: VariantSearch): ItemRow | undefined {
   const { withSameOptions = [], withMoreOptions = [] } = byOptions;
-  const namesWithoutCode = [identity.nameWithoutOptions, identity.plainNames.name]; // `Mug` and `Mug - Large`
-  const hasCode = !namesWithoutCode.some((name) => isSameName(row.name, name));
-  if (hasCode) return findForRowWithCode(search, matchedIds);
   if (withSameOptions.length === 1) return withSameOptions[0];
   // Of several large mugs, the row means the one that is called `Mug - Large`.
   if (withSameOptions.length > 1)
@@ -40,26 +40,27 @@ function findByOptions(search: VariantSearch, matchedIds: ReadonlySet<number>): 
 }
 
 /** Another row has this row's name, and perhaps its options too. That row's item must not be picked. */
-function findForRowWithCode(
+function findAmongNamesakes(
   { row, byOptions }: VariantSearch,
   matchedIds: ReadonlySet<number>,
 ): ItemRow | undefined {
-  // Only a table whose rows are grouped into products gives them fallback names. In any other table, rows with the same
-  // name are separate items that differ by their skus, so options cannot find them.
-  const isGroupedIntoProducts = row.fallbackNames !== undefined;
-  if (!isGroupedIntoProducts) return undefined;
+  // Rows get fallback names only if the import reads the table as a list of variants. Otherwise the rows `Mug` are
+  // separate items that only their skus tell apart, so options cannot find them.
+  const isListOfVariants = row.fallbackNames !== undefined;
+  if (!isListOfVariants) return undefined;
   return byOptions.withSameOptions?.find((item) => !matchedIds.has(item.id) && !hasOtherSku(item, row));
 }
 
-/** Finds an item that `findByOptions` misses, because its options were never stored or its product was renamed. */
-function findByName(search: VariantSearch): ItemRow | undefined {
-  const { row, rowWithMarketNames, identity, candidates, variantNames, family } = search;
-  // A name with a suffix, such as `Mug - Large` or `Mug (SKU-7)`, is specific enough to be trusted.
-  if (!isSameName(row.name, identity.nameWithoutOptions))
-    return candidates.withName(rowWithMarketNames.name ?? "");
-  // The row is called just `Mug`. The item `Mug - Large` is preferred, because an item `Mug` may have any size.
+/** Searches by name for a row that is called just `Mug`. */
+function findOutsideFamily({
+  identity,
+  candidates,
+  variantNames,
+  family,
+}: VariantSearch): ItemRow | undefined {
+  // An item `Mug` may have any size. So it is taken only if there is no `Mug - Large`, and no family.
   let item = candidates.withName(variantNames.name);
   if (item === undefined && family.size === 0) item = candidates.withName(identity.nameWithoutOptions);
-  // `findByOptions` has rejected all items of the family, and a name does not overrule that.
+  // The options of the family's items are known and do not fit the row. A name does not overrule that.
   return item && !family.has(item) ? item : undefined;
 }

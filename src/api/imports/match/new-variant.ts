@@ -10,7 +10,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import { hasOtherSku, isSameName } from "./item-likeness.ts";
+import { hasOtherSku } from "./item-likeness.ts";
 import { itemsFittingOptions, type TableRowPlan, type VariantSearch } from "./variant-search.ts";
 
 const addedAsVariantNote = finding.uncertainMatch`The market has this name with other options, so the row is added as another variant.`;
@@ -28,7 +28,7 @@ export function planNewVariant(search: VariantSearch): TableRowPlan | Finding {
   });
   // Case 1: the file has mugs in other sizes, so reading it has already given the row a product.
   if (row.product) return asVariant(search.rowWithMarketNames);
-  // Case 2: the market has mugs, but only in other sizes.
+  // Case 2: the market has mugs, but only in other sizes. The row gets the names `Mug - Large` and `Mug`.
   if (options.length > 0 && family.size > 0 && !byOptions.withSameOptions?.length)
     return { ...asVariant({ ...row, ...variantNames, options }), note: addedAsVariantNote };
   // Case 3: the row is a plain item. If its name is taken, it needs a sku to become `Mug (SKU-7)`.
@@ -39,7 +39,7 @@ export function planNewVariant(search: VariantSearch): TableRowPlan | Finding {
     row: isNameTaken ? { ...row, name: appendCodeToName(nameWithoutOptions, row.sku ?? "") } : row,
     // A suffix in `row.name`, as in `Mug (SKU-7)`, shows that other rows have the same name and options. Those rows
     // would all have the same source, so none is stored for this row.
-    wantsSource: isSameName(row.name, nameWithoutOptions),
+    wantsSource: search.nameForm === "bare",
     possibleDuplicates: findPossibleDuplicates(search, "item"),
     // `possibleProductRow` is set for a row without a size that stands among rows with sizes.
     note: identity.possibleProductRow ? addedBesideVariantsNote : undefined,

@@ -21,7 +21,7 @@ function omittedVariantQuestion({ file, row, identity, candidates }: ShopItemSea
   if (row.priceMinor === undefined) return undefined;
   const isOmitted = (item: ItemRow): boolean =>
     !isRetired(item) && !hasRowFor(file, candidates.sourceOf(item));
-  const itemsOfProduct = candidates.importedWithProductOf(identity.source);
+  const itemsOfProduct = candidates.withHandleOf(identity.source);
 
   // Case 1: the row is a plain `Mug`, but the market has that product in variants, such as `Mug - Large`.
   const isRowVariant = row.product !== undefined;
@@ -41,7 +41,10 @@ function omittedVariantQuestion({ file, row, identity, candidates }: ShopItemSea
   );
 }
 
-/** Bazaar 0.3 stored the cell under `Product ID` as the sku, so the item with that sku may be the row's. */
+/**
+ * Bazaar 0.3 stored the cell under `Product ID` as the sku, so the item with that sku may be the row's. An item with a
+ * source from this shop was imported by a later version, so its sku is real.
+ */
 function productIdQuestion({ row, identity, candidates }: ShopItemSearch): Finding | undefined {
   const item = row.productIdCell === undefined ? undefined : candidates.withSku(row.productIdCell);
   return item && !candidates.sourceInShopOf(item, identity) ? productIdAsSkuQuestion(item) : undefined;

@@ -13,7 +13,8 @@
  *     from this platform, but of no row       The merchant has either edited `Mug`, or left it out of the file.
  *
  * In the last case, the answer depends on how the shop knows its items (`identity.knownBy`): by an "id" of their own,
- * by their product's key and their "options", or only by their "name". The messages call an item's name its "title".
+ * by their product's key and their "options", or only by their "name". The messages use the shops' words: "title" for a
+ * name, and "handle" for a product's key.
  */
 
 import type { ItemSource } from "../../../features/imports/sources.ts";
@@ -24,7 +25,7 @@ import { type Finding, finding } from "../findings/finding.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ShopExportIdentity } from "../interpret/columns/row-identity.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { type CandidateItems, hasSameItemKey, isSameProduct } from "./candidate-items.ts";
+import { type CandidateItems, hasSameItemDigest, isSameProduct } from "./candidate-items.ts";
 import { hasOtherSku, isSameName, productNameOf } from "./item-likeness.ts";
 import { isSimilarSpelling } from "./spelling-index.ts";
 
@@ -50,7 +51,7 @@ export const hasRowFor = (file: ItemFile, source: ItemSource | undefined): boole
 export const findByOlderSource = ({ identity, candidates }: ShopItemSearch): ItemRow | undefined =>
   identity.alternativeSources.map((source) => candidates.withSource(source)).find(Boolean);
 
-/** Finds the item by its id in the shop, which survives even if renaming the product has changed the item's source. */
+/** Finds the item by its id in the shop. Renaming a product may change its items' sources, but not their ids. */
 export function findByPermanentId(search: ShopItemSearch): SearchOutcome {
   const { file, identity, candidates } = search;
   const { permanentId } = identity;
@@ -91,7 +92,7 @@ export function findBySku(search: ShopItemSearch): SearchOutcome {
   const stored = candidates.sourceInShopOf(item, identity);
   if (stored === undefined) return item;
   if (hasRowFor(file, stored)) return undefined;
-  // Shops give an item a new id when it is created again, so a known sku under a new id is nothing unusual.
+  // A merchant may delete an item and enter it again. It then has its old sku under a new id.
   if (identity.knownBy === "id") return item;
   // Otherwise a second clue must agree: the product's key, the item's name or the product's name.
   const { plainNames, source } = identity;
@@ -110,20 +111,21 @@ export function findByName(search: ShopItemSearch, name = ""): ItemRow | undefin
   if (item === undefined || matchedIds.has(item.id)) return undefined;
   const stored = candidates.sourceInShopOf(item, identity);
   if (stored === undefined) return item;
-  return !hasRowFor(file, stored) && mayHaveBecome(stored, identity) ? item : undefined;
+  return !hasRowFor(file, stored) && mayBeSameGoods(stored, identity) ? item : undefined;
 }
 
-/** Whether an item that was `stored` with another source may still be the item of a row with the same name. */
-function mayHaveBecome(stored: ItemSource, { knownBy, source }: ShopExportIdentity): boolean {
+/** The item and the row have the same name, but different sources. Returns whether they may still be the same goods. */
+function mayBeSameGoods(stored: ItemSource, { knownBy, source }: ShopExportIdentity): boolean {
   switch (knownBy) {
     case "id":
-      // Either the item has got a new id within its product, or it has kept its id and left its product.
-      return isSameProduct(stored, source) || hasSameItemKey(stored, source);
+      // The item was entered again within its product, or has kept its id and moved to another product.
+      return isSameProduct(stored, source) || hasSameItemDigest(stored, source);
     case "options":
       // Another key or other options mean another item. A shop may well have two products called `Mug`.
       return false;
     case "name":
-      // A stored source with another name means that the item was since renamed, both in the shop and in the market.
+      // Here a source is made of the name and the sku. If it has the row's name, then its sku differs, and the row is
+      // another item. If it has an older name, the item was since renamed both in the shop and in the market.
       return !isSameProduct(stored, source);
   }
 }

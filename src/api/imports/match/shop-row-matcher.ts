@@ -32,7 +32,7 @@ import type { CandidateItems } from "./candidate-items.ts";
 import { isSameName, productNameOf } from "./item-likeness.ts";
 import { SameNameRows } from "./same-name-rows.ts";
 import { possibleDuplicateQuestion } from "./shop-duplicates.ts";
-import { type ProductRenaming, ShopItemNamer } from "./shop-item-namer.ts";
+import { ShopItemNamer } from "./shop-item-namer.ts";
 import {
   findByName,
   findByOlderSource,
@@ -40,6 +40,7 @@ import {
   findBySku,
   type ShopItemSearch,
 } from "./shop-item-search.ts";
+import { type ProductRenaming, ShopProductNamer } from "./shop-product-namer.ts";
 
 export interface ShopRowMatch {
   /** The row with its final name, sku and product. */
@@ -53,7 +54,8 @@ export interface ShopRowMatch {
 /** Matches the rows of one file. */
 export class ShopRowMatcher {
   readonly #file: ItemFile;
-  readonly #namer = new ShopItemNamer();
+  readonly #productNamer = new ShopProductNamer();
+  readonly #itemNamer = new ShopItemNamer();
   /** The line of the first row with each `sourceKey`. */
   readonly #linesBySource = new Map<string, number>();
   /** The ids of the items that rows have matched so far. */
@@ -111,7 +113,9 @@ export class ShopRowMatcher {
 
   /** A product's new name applies to all of its variants. Returns the edits for the variants that the file omits. */
   editsOfOmittedVariants(): readonly ProductRenaming[] {
-    return [...this.#namer.renamedVariants.values()].filter(({ item }) => !this.#matchedIds.has(item.id));
+    return [...this.#productNamer.renamedVariants.values()].filter(
+      ({ item }) => !this.#matchedIds.has(item.id),
+    );
   }
 
   /** Keeps the row for the second pass if it must wait for other rows. Returns whether it must. */
@@ -133,9 +137,9 @@ export class ShopRowMatcher {
   #completeMatch(search: ShopItemSearch, item: ItemRow | undefined, hasFormerSource: boolean): ShopRowMatch {
     const { row, identity } = search;
     const listVariants = () => existingVariants(search, item, hasFormerSource);
-    const product = row.product && this.#namer.nameProduct(search, listVariants);
+    const product = row.product && this.#productNamer.nameProduct(search, listVariants);
     // An existing item keeps its name. A new item gets a free name, unless the row has no name at all.
-    const name = item?.name ?? (row.name && this.#namer.nameNewItem(search, product));
+    const name = item?.name ?? (row.name && this.#itemNamer.nameNewItem(search, product));
     const pool = row.usesPool && this.#poolNames.get(productDigestOf(identity));
     if (row.isPool && name) this.#poolNames.set(productDigestOf(identity), name);
     if (item !== undefined) this.#recordMatch(search, item);
@@ -157,6 +161,7 @@ export class ShopRowMatcher {
     const { plainNames, namesWithId } = identity;
     this.#matchedIds.add(id);
     if (row.name === undefined || isSameName(name, plainNames.name)) return;
+    // This row has its item, so it does not compete with other rows for the item that has its plain name.
     this.#sameNameRows.recordMatchElsewhere(plainNames.name);
     const isNameWithSuffix = isSameName(name, namesWithId.name) || isSameName(name, row.fallbackNames?.name);
     if (!isNameWithSuffix)
@@ -185,11 +190,11 @@ function existingVariants(
   item: ItemRow | undefined,
   hasFormerSource: boolean,
 ): readonly ItemRow[] {
-  const underCurrentKey = candidates.importedWithProductOf(identity.source);
+  const underCurrentKey = candidates.withHandleOf(identity.source);
   if (item === undefined) return underCurrentKey;
   // Renaming a product in the shop may change its key. The market then still has the variants under the former key.
   const formerSource = hasFormerSource ? candidates.sourceInShopOf(item, identity) : undefined;
-  return [item, ...underCurrentKey, ...(formerSource ? candidates.importedWithProductOf(formerSource) : [])];
+  return [item, ...underCurrentKey, ...(formerSource ? candidates.withHandleOf(formerSource) : [])];
 }
 
 /** Whether the row's source must be stored with the item. */

@@ -59,7 +59,7 @@ export class SimilarPairFinder {
     return this.#bySpelling.nameCount > 0;
   }
 
-  /** A matched row is never paired, but it can weaken the pairs of other rows. */
+  /** A matched row is never paired, but it can show that a description is common, or that a product is distinct. */
   recordMatchedRow(row: ItemFileRow, item: ItemRow): void {
     this.#byDescription.recordMatchedRow(row);
     this.#bySpelling.recordMatchedRow(row, item);

@@ -51,7 +51,8 @@ export class TableMatcher {
     if (describesWholeProduct(search, item)) return "product row";
     if (item !== undefined) {
       // A *pool* is an item that only holds the stock which all variants of a product share. Pools are imported as
-      // retired items. If a pool's row matches an item that is on sale, the row may mean that ordinary item instead.
+      // retired items. If the product has variants in the market, and its pool's row matches an item that is on sale,
+      // the row may mean that ordinary item instead.
       if (row.isPool && search.marketVariants.length > 0 && !isRetired(item))
         return finding.ambiguousItem`The row is ambiguous: it may describe the item ${{ item: item.name }}, or a stock that the variants of that name share. Give the variants quantities, or delete their rows.`;
       this.#matchedIds.add(item.id);

@@ -10,7 +10,7 @@
  *   two products `Mug`, this one with the key `mug-2`  Mug (mug-2) - Large   Mug (mug-2)
  *
  * The market keeps options only for the variants of a product. In the first case, the size is therefore kept in the
- * item's *source*, a record with digests of the name and the options of the row that added the item.
+ * item's *source*, a record with digests of the name (`handle`) and the options of the row that added the item.
  */
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
@@ -21,22 +21,27 @@ import type { ItemAndProductNames, OptionColumnsIdentity } from "../interpret/co
 import { genericTableSystem, optionDigests, storedOptionDigests } from "../interpret/table-variant.ts";
 import type { CandidateItems } from "./candidate-items.ts";
 import { ItemFamily, type ItemsByOptionsMatch } from "./item-family.ts";
+import { isSameName } from "./item-likeness.ts";
 
 /** A row, together with the existing items that the row may mean. The examples are for `Mug` in `Large`. */
 export interface VariantSearch {
-  /** `row.name` is the item name that follows from the current file alone, such as `Mug` or `Mug - Large`. */
   readonly row: ItemFileRow;
+  /**
+   * The form of `row.name`, which depends on the current file's other rows: "bare" (`Mug`), "with options"
+   * (`Mug - Large`), or "with code" (`Mug (SKU-7)`).
+   */
+  readonly nameForm: "bare" | "with options" | "with code";
   /** The row's `options`, its `nameWithoutOptions` (`Mug`), and its `source`. */
   readonly identity: OptionColumnsIdentity;
   /** The existing items that were fetched for the current batch of rows. */
   readonly candidates: CandidateItems;
-  /** The row's names as a variant in this market: `Mug - Large` of `Mug`, or `Mug (mug-2) - Large` of `Mug (mug-2)`. */
+  /** The names that the row's item and product have if the item is a variant: the second or third line above. */
   readonly variantNames: ItemAndProductNames;
-  /** The row with those names, if the market has the product as `Mug (mug-2)`. Otherwise it is `row` itself. */
+  /** The row, renamed as in the third line above if the market has that product. */
   readonly rowWithMarketNames: ItemFileRow;
-  /** The market's variants of the product `variantNames.product`. */
+  /** The market's variants of the row's product. */
   readonly marketVariants: readonly ItemRow[];
-  /** The `marketVariants`. For the product `Mug`, also the items whose source says that a row `Mug` added them. */
+  /** Those variants, and the items without a product that an earlier row `Mug` has added (the first line above). */
   readonly family: ReadonlySet<ItemRow>;
   /** The family's items whose options do not contradict the row's, grouped by how well their options fit. */
   readonly byOptions: ItemsByOptionsMatch;
@@ -60,6 +65,11 @@ export function itemsFittingOptions({ byOptions }: VariantSearch): readonly Item
   return [...withSameOptions, ...withMoreOptions, ...lackingAnOption];
 }
 
+function nameFormOf({ name }: ItemFileRow, identity: OptionColumnsIdentity): VariantSearch["nameForm"] {
+  if (isSameName(name, identity.nameWithoutOptions)) return "bare";
+  return isSameName(name, identity.plainNames.name) ? "with options" : "with code";
+}
+
 /** Builds the searches of one file. It caches families and options, because thousands of rows may share them. */
 export class VariantSearchBuilder {
   readonly #optionsByItem = new WeakMap<ItemRow, readonly Pair[]>();
@@ -73,19 +83,20 @@ export class VariantSearchBuilder {
     const marketHasProductWithId = variantsOf(namesWithId).length > 0;
     const variantNames = marketHasProductWithId ? namesWithId : plainNames;
     const marketVariants = variantsOf(variantNames);
-    // Items that were added as plain `Mug` do not belong to the product `Mug (mug-2)`.
-    const itemsWithoutProduct = marketHasProductWithId ? [] : candidates.importedWithProductOf(source);
+    // The items that earlier rows `Mug` have added do not belong to the product `Mug (mug-2)`.
+    const itemsOfEarlierRows = marketHasProductWithId ? [] : candidates.withHandleOf(source);
     const familiesOfBatch = this.#families.get(candidates) ?? new Map<string, ItemFamily>();
     const familyKey = `${source.handle} ${variantNames.product}`;
     const family =
       familiesOfBatch.get(familyKey) ??
-      new ItemFamily([...marketVariants, ...itemsWithoutProduct], (item) =>
+      new ItemFamily([...marketVariants, ...itemsOfEarlierRows], (item) =>
         this.#optionDigestsOf(item, candidates),
       );
     familiesOfBatch.set(familyKey, family);
     this.#families.set(candidates, familiesOfBatch);
     return {
       row,
+      nameForm: nameFormOf(row, identity),
       identity,
       candidates,
       variantNames,

@@ -8,6 +8,9 @@
  *   the mugs' line, 1, and `south`    1 mug from `south`, as the row says
  *   neither units nor a location      all 5 mugs, from where the pick list has them
  *
+ * A share is the order lines that a location packs. A bundle is packed at one location, which may fetch some of its
+ * components from another.
+ *
  * The shipped parts are then taken off the pick list, so that the order's next parcel gets only the rest. A parcel that
  * may repeat a recorded one gets an error (a `Finding`) instead. A "text" is always a tracking text.
  */
@@ -45,7 +48,8 @@ export function followPickList(
   parcel: ImportedParcel,
   fromRows: FulfillCommand,
 ): { readonly command: FulfillCommand; readonly restOfPickList: ListedParts | undefined } | Finding {
-  // `state` is the order with its recorded parcels. `restOfPickList` is what the table's earlier parcels have left.
+  // `state` is the order with its recorded parcels, and `packingView` has its unshipped units. `restOfPickList` is what
+  // the table's earlier parcels have left of the pick list.
   const { state, rows, packingView, restOfPickList } = parcel;
   // A market with older rules cannot record parts, so no pick list was read.
   if (restOfPickList === undefined) return { command: fromRows, restOfPickList };
@@ -54,13 +58,15 @@ export function followPickList(
   const comparison = compareWithRecordedParcels(state, rows);
   if (comparison === "recorded") return { command: fromRows, restOfPickList };
   if (comparison === "changed") return otherUnitsProblem;
-  // Even a new parcel may have the text of an earlier one, such as "untracked".
+  // The parcel is new: no parcel with its text has any of its order lines. But such a parcel may exist with other
+  // lines.
   const lastWithSameText = parcelsWithTracking(state, fromRows.tracking).at(-1);
   const isTextInUse = lastWithSameText !== undefined;
   const textProblem = trackingTextProblem(parcel, fromRows.tracking, isTextInUse);
   if (textProblem !== undefined) return textProblem;
 
-  // 2. Choose the order lines. `currentPickList` falls back on the order's unshipped units if the list is out of date.
+  // 2. Choose the order lines. If the order has changed since the pick list was read, its unshipped units serve
+  // instead.
   const pickList = currentPickList(restOfPickList, packingView);
   const share = shareToShip(parcel, fromRows, pickList);
   if (share instanceof Finding) return share;
@@ -87,7 +93,8 @@ function trackingTextProblem(
   tracking: string,
   isTextInUse: boolean,
 ): Finding | undefined {
-  // A text with a digit is a label's number, and names one parcel. A word such as "untracked" may name several.
+  // A word such as "untracked" may name several parcels. But a text with a digit is a label's number and names only
+  // one, so the rows would give that recorded parcel other units.
   if (isTextInUse && /\d/.test(tracking)) return otherUnitsProblem;
   // The order may have a parcel with the text `00123`, while the table has `123`.
   const withZeros = [...currentTracking(state).values()].find(

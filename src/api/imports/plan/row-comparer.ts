@@ -31,7 +31,9 @@ import { compareWithMatch, findItemAndCompare } from "./item-comparison.ts";
 
 interface ComparedRow {
   readonly compared: RowComparison;
-  /** The item's identity in the shop that exported the file, if the market must store it. */
+  /**
+   * A record of how the file identifies the item, if the market must store one, so that later imports find the item.
+   */
   readonly source?: ItemSource | undefined;
 }
 
@@ -49,6 +51,7 @@ export class RowComparer {
   readonly #file: ItemFile;
   readonly #context: ComparisonContext;
   readonly #findings: FindingList;
+  /** False if the market runs an older version of Bazaar's rules. Rows of a shop's export are then matched as usual. */
   readonly #marketKeepsSources: boolean;
 
   constructor(file: ItemFile, context: ComparisonContext, findings: FindingList, market: MarketLookup) {
@@ -62,6 +65,7 @@ export class RowComparer {
 
   /** The `candidates` are the items that the row may mean. A `#by…` method returns undefined if it does not apply. */
   compare(row: ItemFileRow, candidates: CandidateItems): RowOutcome {
+    this.#warnIfCellsDisagree(row, candidates);
     return (
       // First, the rows whose cells disagree about the item, or whose name cell holds a sku.
       this.#byOptionsInsteadOfSku(row, candidates) ??
@@ -134,24 +138,25 @@ export class RowComparer {
     return { compared: compareWithMatch(values, item, this.#context) };
   }
 
-  /** Checks every cell that may name an item. A row with one item's sku and another item's name has a *conflict*. */
+  /** A request without the parameter `job` cannot be asked about a row with one item's sku and another item's name. */
+  #warnIfCellsDisagree(row: ItemFileRow, items: CandidateItems): void {
+    const conflict = this.#context.job.canAnswer ? undefined : findItemConflict(row, items);
+    if (conflict === undefined) return;
+    const warning = finding.itemConflict`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`;
+    this.#findings.add(warning.at(row.line));
+  }
+
+  /**
+   * Applies to two unusual rows of a delivery or a count. One has a sku in its cell for the name, and matches the item
+   * with that sku. The other has one item's sku and another item's name, and waits until the user says which decides.
+   */
   #byAllCells(row: ItemFileRow, items: CandidateItems): RowOutcome | undefined {
     const { job } = this.#context;
-    // A request without the parameter `job` cannot answer questions, so it only gets a warning.
-    if (!job.canAnswer) {
-      const conflict = findItemConflict(row, items);
-      if (conflict) {
-        const warning = finding.itemConflict`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`;
-        this.#findings.add(warning.at(row.line));
-      }
-      return undefined;
-    }
-    // Of the other requests, only deliveries and stock counts are checked. Their user chooses the column that decides.
     if (!isReceiveOrCount(job)) return undefined;
     const decidingHeading = job.answers.get("item");
-    // A row's *labels* are those cells. They also match a row that has a sku in its cell for the name.
     const match = matchByLabels(row, items, decidingHeading);
-    if (match === undefined) return undefined;
+    const isOrdinaryRow = match === undefined;
+    if (isOrdinaryRow) return undefined;
     const isOpenConflict = "items" in match;
     if (!isOpenConflict) return this.#matchWithoutValues(row, match);
     this.itemConflicts.push(match);

@@ -44,8 +44,7 @@ export function readItemRow(
   const quantityCells = [{ location, cell: cells.quantity ?? "" }, ...locationCells];
   const stocksOrProblem = readStocks(quantityCells, format, warn);
   const stocks = stocksOrProblem instanceof Finding ? {} : stocksOrProblem;
-  // Units without a location go to `default` too. Later checks ask about those units, but not if the row says
-  // `default`.
+  // Units go to `default` if the row names no location. Later checks doubt that, unless the row itself says `default`.
   const isDefaultLocationNamed = stocks.quantityAtDefault !== undefined && rowTexts.location !== undefined;
   const invalid =
     otherCurrencyProblem(cells.currency, format) ??

@@ -19,6 +19,8 @@ export interface RowIdentity {
   readonly optionsOfNamelessRow?: readonly Pair[];
   /** The names to use if another item of the market has the row's name, such as `Mug (SKU-7)`. */
   readonly fallbackNames?: ItemAndProductNames;
+  /** Set for a variant without a name of its own, whose fallback name follows from its product's. */
+  readonly isNamedAfterProduct?: true;
   /** The name as the file has it. Set only if the import has appended the sku to the row's `name`. */
   readonly nameWithoutSku?: string;
   /**

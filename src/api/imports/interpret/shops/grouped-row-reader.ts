@@ -8,13 +8,15 @@
  *     Mug          9          a product without variants: one item
  *
  * If the product row holds the stock that its variants share, it is not skipped. It becomes a *pool*: an item that
- * cannot be ordered, and whose stock the variants use.
+ * cannot be ordered, and whose stock the variants use. A product row is *doubtful* if it may instead be an item of its
+ * own: a shirt without a size. It is then passed on with a guess, which a later stage checks against the market.
  *
  * A `RowLayout` lists the headings of the columns that group the rows. It describes either a shop platform's export or
  * a *generic table*, which is any other spreadsheet. An export usually groups by a *handle*, such as `blue-shirt`.
  *
  * Each row arrives in two forms: `cellUnder(...headings)` looks up a cell by heading, and `cells` by item field.
- * In a returned item, `id` tells the file's items apart. It is empty if the sku alone identifies the item.
+ * A returned item's `cells` override the row's own, field by field. Its `id` tells the file's items apart. It is empty
+ * if the sku alone identifies the item.
  */
 
 import { finding } from "../../findings/finding.ts";
@@ -116,9 +118,12 @@ export class GroupedRowReader implements ShopReader {
     if (isGenericTable(this.#layout))
       warn(finding.adjustedValue`The row is read as a variant of its product.`);
     const variants = this.#products.variantsOf(product);
+    // `role` is undefined if the file has no product row for this variant.
     const role = product.hasOwnRow && variants ? this.#roleOfProductRow(row, variants) : undefined;
-    // A variant inherits blank cells, such as its price, from the product row, unless that row seems to be an item.
-    const hasProductRow = role?.kind === "doubtful" ? role.isProduct : product.hasOwnRow;
+    // A variant inherits blank cells, such as its price, from the product row, unless that row is guessed to be an
+    // item.
+    const isGuessedToBeItem = role?.kind === "doubtful" && !role.isProduct;
+    const hasProductRow = product.hasOwnRow && !isGuessedToBeItem;
     const usesPool = role?.kind === "pool";
     return buildVariantItem(cellUnder, cells, this.#layout, product, { hasProductRow, usesPool });
   }
@@ -136,7 +141,6 @@ export class GroupedRowReader implements ShopReader {
         // `poolCells` overrides only the price and `retired`, so the pool keeps the row's quantity.
         return { id: product.id, cells: poolCells, isPool: true };
       case "doubtful": {
-        // The row may be an item: a shirt without a size. That is settled when it is matched to the market's items.
         const possibleProductRow = { variantRows: variants.count, isProduct: role.isProduct };
         // The empty part keeps this id apart from the ids of the variants.
         return { ...withInternalId(composeId(key, "", cells.sku)), cells, possibleProductRow };

@@ -71,12 +71,14 @@ export interface ShopItem {
 export const composeId = (productKey: string, ...values: readonly (string | undefined)[]): string =>
   [productKey, ...values.map(String)].join("\n");
 
+const isSingleLine = (text: string): boolean => /^.+$/.test(text);
+
 /** Returns the texts that identify an item. `ownId` is `undefined` if the item's id is empty or was composed. */
 export function splitIdentity({ id, variant }: ShopItem) {
   const [firstPart = "", ...furtherParts] = id.split("\n");
   return {
     productKey: variant?.productId ?? firstPart,
-    ownId: /^.+$/.test(id) ? id : undefined,
+    ownId: isSingleLine(id) ? id : undefined,
     optionValues: variant?.options.map(({ value }) => value) ?? furtherParts,
   };
 }
@@ -125,7 +127,10 @@ export interface ShopFormat {
    * item by that id, even if its product was renamed.
    */
   readonly hasGloballyUniqueIds?: true;
-  /** Set if products have neither a handle nor an id. The import then looks for names that the seller has corrected. */
+  /**
+   * Set if products have neither a key, such as `blue-mug`, nor an id. The import then looks for names that the seller
+   * has corrected.
+   */
   readonly hasNoIds?: true;
   /** Set if the file lists only the stock of existing items. */
   readonly listsOnlyStock?: true;

@@ -1,11 +1,11 @@
 /**
- * Notices when an imported table of parcels is out of date, because staff have undone its parcel A and recorded another
- * one instead. Importing A again would then ship further units. In these histories of an order, the table lacks B:
+ * Notices when an imported table of parcels is out of date. The table lists parcel A, but staff have undone A, and have
+ * recorded a parcel B instead, which the table lacks. Importing A again would then ship further units.
  *
- *   record A, undo A, record B                     B replaces A
- *   record A, record B, undo A                     B is no replacement, because it existed beside A
- *   record A, record B, undo A, undo B, record B   B is no replacement: it existed beside A, and was only recorded
- *   again
+ *   the order's history                            does B replace A?
+ *   record A, undo A, record B                     yes
+ *   record A, record B, undo A                     no, because B existed beside A
+ *   record A, record B, undo A, undo B, record B   no, because B existed beside A, and was only recorded again
  */
 
 import { eventsOfKind } from "../../../../market/tables/order-events.ts";

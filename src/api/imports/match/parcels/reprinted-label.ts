@@ -32,19 +32,31 @@ export interface PossibleReprint {
 }
 
 export function mayBeReprint({ state, rows, tableTexts, parts, exceedsPickList }: PossibleReprint): boolean {
-  const parcelsInTable: readonly Parcel[] = parcelsWithTracking(state, tableTexts);
-  // A row repeats a parcel if it has the same units. For a row without units to compare, the only sign of a reprint is
-  // that the table also lists the parcel's own text.
+  const parcelsInTable = parcelsWithTracking(state, tableTexts);
   const repeatedParcels = activeFulfillments(state).filter((parcel) =>
-    rows.every((row) => (row.lineAndQuantity ? hasUnitsOf(parcel, row) : parcelsInTable.includes(parcel))),
+    mayRepeat(rows, parcel, parcelsInTable),
   );
   // Case 1: the rows say `north`. They are suspect if the parcel left from there, and nothing is left to ship there.
   const namedLocations = locationsNamedBy(state, rows);
   if (namedLocations.size > 0)
     return exceedsPickList && repeatedParcels.some((parcel) => tookUnitsFromAll(parcel, namedLocations));
-  // Case 2: the rows name no location. They are suspect if they repeat a whole parcel, and that parcel (`north`) and
-  // `parts` (`south`) together involve several locations.
+  // Case 2: the rows name no location. A second, equal parcel from the same location is ordinary, so they are suspect
+  // only if the parcel (from `north`) and the rows' units (from `south`) together involve several locations.
   const namesLines = rows.some((row) => row.lineAndQuantity);
-  const whollyRepeated = repeatedParcels.filter(({ lines }) => !namesLines || lines.length === rows.length);
-  return whollyRepeated.some((parcel) => new Set([...locationsOf(parcel), ...locationNames(parts)]).size > 1);
+  return repeatedParcels.some((parcel) => {
+    // A reprinted label has a row for every line of its parcel.
+    const omitsLines = namesLines && rows.length !== parcel.lines.length;
+    return !omitsLines && new Set([...locationsOf(parcel), ...locationNames(parts)]).size > 1;
+  });
+}
+
+/**
+ * Whether the rows may repeat a recorded parcel. A row that names its units does so if the parcel has the same units.
+ * A row without units would ship all the rest of the order. It may repeat any parcel that the table lists too, because
+ * a program that reprints a label exports both the old label and the new one.
+ */
+function mayRepeat(rows: readonly ParcelRow[], parcel: Parcel, parcelsInTable: readonly Parcel[]): boolean {
+  return rows.every((row) =>
+    row.lineAndQuantity ? hasUnitsOf(parcel, row) : parcelsInTable.includes(parcel),
+  );
 }
