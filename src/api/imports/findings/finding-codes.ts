@@ -10,7 +10,7 @@ export type JobKind = "edit" | "receive" | "count" | "track";
  * What a finding does to the import:
  * - `refuses`: stops it.
  * - `asks`: stops it until the user answers. A request without the parameter `job` cannot answer, and only gets a
- *   warning. For a few codes, a setting can turn the question on or off (`Job.questionOverrides`).
+ *   warning. For a few codes, a parameter or setting can turn the question on or off (`Job.questionOverrides`).
  * - `may ask`: like `asks` if the request has the parameter `ask`. Otherwise it warns, so that a file that version 0.9
  *   accepted is still accepted.
  * - `warns`: is reported, and the import continues.

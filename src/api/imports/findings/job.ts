@@ -6,7 +6,7 @@
  *     job=edit, or nothing     edit                        adds and updates items
  *     job=receive              receive                     adds the file's units to the stock
  *     job=count                count                       replaces the stock
- *     delivery, and no job     receive-without-questions   like `receive`, but trusts the headings and only warns
+ *     delivery, and no job     receive-without-questions   like `receive`, but warns or refuses instead of asking
  *     setStock, and no job     edit-and-set-stock          like `edit`, and also replaces the stock
  *     a table of parcels       track                       records that the parcels are shipped
  */

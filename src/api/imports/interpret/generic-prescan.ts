@@ -11,7 +11,7 @@ import { nameKey } from "./columns/exported-item.ts";
 import type { FieldTexts } from "./columns/item-fields.ts";
 import { optionsLabel } from "./columns/item-row.ts";
 import { readRowOptions } from "./shops/row-layout.ts";
-import type { TableHeader } from "./table-header.ts";
+import { isOwnExport, type TableHeader } from "./table-header.ts";
 import { createCellLookup, type TableLayout } from "./table-layout.ts";
 
 const comparableName = (name: string): string => shortenText(nameKey(toSingleLine(name)));
@@ -27,7 +27,7 @@ interface NameSummary {
 
 /** Call `prescan` for every row before any other method. */
 export class GenericTablePrescan {
-  readonly #columns: TableHeader["columns"];
+  readonly #header: TableHeader;
   readonly #layout: TableLayout;
   readonly #summaryByName = new Map<string, NameSummary>();
   /** The cells of the `Parent` column, in which a variant refers to its product by name, sku or id. */
@@ -40,8 +40,8 @@ export class GenericTablePrescan {
   /** Whether a row was seen that makes sense only as a variant. */
   #hasVariantRow = false;
 
-  constructor({ columns }: TableHeader, layout: TableLayout) {
-    this.#columns = columns;
+  constructor(header: TableHeader, layout: TableLayout) {
+    this.#header = header;
     this.#layout = layout;
   }
 
@@ -50,11 +50,9 @@ export class GenericTablePrescan {
    * cell is empty, and `undefined` if the table has no such column.
    */
   prescan(record: readonly string[], { name, sku = "", price }: FieldTexts): void {
-    // Only Bazaar's own export has the field `exported`.
-    const isOwnExport = this.#columns.has("exported");
     // The limit bounds the memory. No market has room for more names.
     const hasTooManyNames = this.#summaryByName.size > requestLimits.itemsMax;
-    if (name === undefined || isOwnExport || hasTooManyNames) return;
+    if (name === undefined || isOwnExport(this.#header) || hasTooManyNames) return;
     const cellUnder = createCellLookup(this.#layout, record);
     const options = optionsLabel(readRowOptions(cellUnder, this.#layout));
     const parent = cellUnder(...this.#layout.parent);
@@ -87,7 +85,7 @@ export class GenericTablePrescan {
 
   /** Whether some rows make sense only as variants of other rows, although no `product` column says so. */
   impliesVariants(): boolean {
-    if (this.#columns.has("product")) return false;
+    if (this.#header.columns.has("product")) return false;
     if (this.#hasVariantRow) return true;
     return [...this.#parentReferences].some((parent) => this.#referencesWithoutPrice.has(parent));
   }

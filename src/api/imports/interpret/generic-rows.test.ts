@@ -47,3 +47,18 @@ test("a spreadsheet row is imported as a separate item, not as a variant, if the
   const { rows, warnings } = await summarizeFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
   assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
 });
+
+test("a priced row whose sku equals its name stays an item, although one of its namesakes names it as the parent", async () => {
+  const file = [
+    "ID,Name,SKU,Parent,Size,Price,Qty",
+    "7,Top,TOP,,,5,7",
+    "8,Top,T1,,S,5,4",
+    "9,Top,T2,7,M,5,6",
+  ];
+  const { rows } = await summarizeFile(file.join("\n"));
+  assert.deepEqual(rows, [
+    "Top [TOP] 500 7",
+    "Top - S [T1] 500 4 of Top (Size=S)",
+    "Top - M [T2] 500 6 of Top (Size=M)",
+  ]);
+});

@@ -21,7 +21,7 @@ import { without } from "../findings/remedies.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { columnRemedy } from "./columns/user-column-mapping.ts";
 import type { ConversionOptions } from "./row-conversion.ts";
-import type { TableHeader } from "./table-header.ts";
+import { isOwnExport, type TableHeader } from "./table-header.ts";
 
 /**
  * Returns the header, without its location column if that column seems to name shelves. `addsLocationsWithoutAsking`
@@ -105,12 +105,11 @@ function dropLocationColumn(header: TableHeader, job: Job): TableHeader {
  * In Bazaar's own export, a `Location` column is refused as well.
  */
 export function redundantLocationProblem(
-  { columns, perLocationColumns }: TableHeader,
+  header: TableHeader,
   location: string | undefined,
 ): Finding | undefined {
-  // Only Bazaar's own export has the column `as exported`. It allows neither `location` nor a `Location` column.
-  const isOwnExport = columns.has("exported");
-  if (isOwnExport && (location !== undefined || columns.has("location")))
+  const { columns, perLocationColumns } = header;
+  if (isOwnExport(header) && (location !== undefined || columns.has("location")))
     return finding.wrongOption`In an exported file, each location has its own column, such as "quantity @ north". Leave out ${location === undefined ? phrase`the column of locations with ${columnRemedy("location", "")}` : without("location")}, or delete the column "as exported".`;
   const hasOnlyPerLocationQuantities = perLocationColumns.length > 0 && !columns.has("quantity");
   if (location === undefined || !hasOnlyPerLocationQuantities) return undefined;

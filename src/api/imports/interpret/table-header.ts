@@ -50,7 +50,7 @@ export interface TableHeader extends ColumnChoice, HeadingRow {
   readonly restrictions: readonly RestrictionColumn[];
   /** The heading of a column with bare values such as `XL`, if the user chose it with `--column options=HEADING`. */
   readonly bareOptionHeading: string | undefined;
-  /** Whether the user has said, with an empty `--column options=`, that no column has options. */
+  /** Whether the user has chosen no column for options (`--column options=`), or one without a heading. */
   readonly areOptionsTurnedOff: boolean;
 }
 
@@ -88,6 +88,7 @@ function findHeader(firstText: string, isSheet: boolean, request: HeaderRequest)
   const sample = { headings, meanings: meaningsOf(headings), rows };
   // The field `options` holds pairs such as `size=XL`. A column with a bare `XL` is read like a column `Size` instead.
   const bareOptionIndex = shop ? undefined : findBareOptionColumn(sample, userColumnMapping);
+  const bareOptionHeading = bareOptionIndex === undefined ? undefined : headings[bareOptionIndex];
   const fieldMapping = new Map(userColumnMapping);
   if (bareOptionIndex !== undefined) fieldMapping.delete("options");
   const readSeparately = [...perLocationIndexes, bareOptionIndex];
@@ -105,8 +106,8 @@ function findHeader(firstText: string, isSheet: boolean, request: HeaderRequest)
     perLocationColumns,
     shop,
     restrictions: readsOnlyStock ? [] : findRestrictions(headings, usedIndexes, userColumnMapping),
-    bareOptionHeading: bareOptionIndex === undefined ? undefined : headings[bareOptionIndex],
-    areOptionsTurnedOff: userColumnMapping.get("options") === "",
+    bareOptionHeading,
+    areOptionsTurnedOff: (bareOptionHeading ?? userColumnMapping.get("options")) === "",
   };
 }
 

@@ -8,7 +8,8 @@
  *   South          by *confirming* `South` as new        `South` is added, and the units go there
  *   Nroth          nothing                               a `Finding` tells the user that there is no such location
  *
- * A name in a heading, such as `on hand @ South`, needs no confirmation. The jobs `receive` and `count` never add a
+ * A name in a heading, such as `on hand @ South`, needs no confirmation. Nor does any name in a column that the import
+ * trusts to have real locations (`ItemFile.addsLocationsWithoutAsking`). The jobs `receive` and `count` never add a
  * location. In messages, an alias is called a "renamed location" or `--same-location`.
  */
 

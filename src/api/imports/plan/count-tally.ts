@@ -60,11 +60,13 @@ function findUncountedBin(rows: readonly ItemFileRow[]): ItemFileRow | undefined
 /** Builds the one row that stands for all rows of an item. `totals` has the item's counted units by location. */
 function mergeRows(rows: CountedItem["rows"], totals: readonly LocationQuantity[]): ItemFileRow {
   const [{ line, sku }] = rows;
+  const stocks = toRowStocks(totals);
   return {
     line,
     ...(sku && { sku }),
-    ...toRowStocks(totals),
-    ...(!rows.some(lacksLocation) && { isDefaultLocationNamed: true }),
+    ...stocks,
+    ...(stocks.quantityAtDefault !== undefined &&
+      !rows.some(lacksLocation) && { isDefaultLocationNamed: true }),
     unitsDeductedByShop: rows.flatMap((row) => row.unitsDeductedByShop ?? []),
     locationsNotCarryingItem: rows.flatMap(({ locationsNotCarryingItem = [] }) => locationsNotCarryingItem),
   };

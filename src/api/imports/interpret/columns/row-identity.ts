@@ -2,9 +2,9 @@
  * The clues, besides its name and sku, by which an imported row finds its item in the market.
  *
  * They are needed because an earlier import may have given the item another name than the file has. Names in a market
- * are unique, but a file may list several items called `Mug`. A later one then gets a *code* in brackets: its sku, as
- * in `Mug (SKU-7)`, or its id in the exporting shop, as in `Mug (mug-2)`. A *variant*, which is one size or color of a
- * *product*, is named after that product and its options: `Mug - Large`.
+ * are unique, but a file may list several items called `Mug`. Such an item may then get a *code* in brackets: its sku,
+ * as in `Mug (SKU-7)`, or its id in the exporting shop, as in `Mug (mug-2)`. A *variant*, which is one size or color of
+ * a *product*, is named after that product and its options: `Mug - Large`.
  */
 
 import type { ItemSource } from "../../../../features/imports/sources.ts";
@@ -52,8 +52,8 @@ export interface PossibleNames {
 export interface ShopKeys {
   /**
    * What tells the shop's items apart:
-   * - `id`: the item has an id of its own, such as `17`.
-   * - `options`: the item is known as its product's key and its options, such as "`mug-2` in size `L`".
+   * - `id`: the item has an id that is a number, such as `17`, or it is a variant with an id of its own.
+   * - `options`: the item is known as its product's key and its options, if any, such as "`mug-2` in size `L`".
    * - `name`: the shop exports no ids or keys, so the item's name serves as the product's key.
    */
   readonly knownBy: "id" | "options" | "name";

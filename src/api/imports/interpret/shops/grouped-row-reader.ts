@@ -118,8 +118,7 @@ export class GroupedRowReader implements ShopReader {
     if (isGenericTable(this.#layout))
       warn(finding.adjustedValue`The row is read as a variant of its product.`);
     const variants = this.#products.variantsOf(product);
-    // `role` is undefined if the file has no product row for this variant.
-    const role = product.hasOwnRow && variants ? this.#roleOfProductRow(row, variants) : undefined;
+    const role = variants && this.#roleOfProductRow(row, variants);
     // A variant inherits blank cells, such as its price, from the product row, unless that row is guessed to be an
     // item.
     const isGuessedToBeItem = role?.kind === "doubtful" && !role.isProduct;
@@ -160,6 +159,8 @@ export class GroupedRowReader implements ShopReader {
   }
 
   #roleOfProductRow({ product, stockTracking }: RowOfProduct, variants: VariantSummary): ProductRowRole {
+    // Without a product row, the product is known only from its variants, and can be neither a pool nor an item.
+    if (!product.hasOwnRow) return { kind: "product" };
     return roleOfProductRow(product.cells, variants, {
       isShopExport: !isGenericTable(this.#layout),
       stockTracking,

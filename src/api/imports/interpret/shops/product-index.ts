@@ -9,7 +9,6 @@
  * a row's cell under the first of the given headings that the file has. `cells` has the row's cells by item field.
  */
 
-import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { toSingleLine } from "../../cells/fitted-text.ts";
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
 import { nameKey } from "../columns/exported-item.ts";
@@ -98,7 +97,7 @@ export class ProductIndex {
     const { key, hasParent, isVariant } = this.#findMembership(cellUnder, cells);
     if (isVariant) this.#addVariant(key, cells, hasParent);
     const knownProduct = this.#productByKey.get(key);
-    // A parent is a second row with the same key, although it may come later in the file.
+    // A row with a parent is never alone: the parent's row has the same key, even if it comes later in the file.
     if (hasParent || knownProduct !== undefined) this.#keysOfSeveralRows.add(key);
     const { name } = cells;
     if (hasParent || !name) return;
@@ -124,16 +123,16 @@ export class ProductIndex {
 
   /** Returns `undefined` if the product has no variants. */
   variantsOf({ keys, cells }: Product): VariantSummary | undefined {
-    const groups = [...new Set(keys)].flatMap((key) => this.#variantsByKey.get(key) ?? []);
-    if (groups.length === 0) return undefined;
-    // At most one of the keys is the product's name. So if several keys are in use, one is the row's sku or id.
-    const usesSkuOrId = groups.length > 1 || groups.some(({ skus }) => skus.has(cells.sku ?? ""));
+    // The variants are grouped by the key that they use. The product's name is its first key, before its sku and id.
+    const groups = keys.flatMap((key) => this.#variantsByKey.get(key) ?? []);
+    const [first, second = first] = groups;
+    if (first === undefined) return undefined;
+    const usesSkuOrId = second !== first || first.skus.has(cells.sku ?? "");
+    // The other fields serve only to judge variants that merely share a name, so the first group supplies them.
     return {
-      count: sum(groups.map(({ count }) => count)),
-      units: sum(groups.map(({ units }) => units)),
+      ...first,
       someHasQuantity: groups.some((group) => group.someHasQuantity),
-      someLacksPrice: groups.some((group) => group.someLacksPrice),
-      someRefersToProductRow: usesSkuOrId || groups.some((group) => group.someRefersToProductRow),
+      someRefersToProductRow: usesSkuOrId || first.someRefersToProductRow,
     };
   }
 

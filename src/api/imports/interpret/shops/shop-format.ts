@@ -67,7 +67,10 @@ export interface ShopItem {
   readonly pool?: { readonly id: string; readonly name: string; readonly codeIfNameTaken: string };
 }
 
-/** Makes an id for an item that has none, from its product's key (such as `blue-mug`) and its option values or sku. */
+/**
+ * Makes an id for an item that has none, from its product's key (such as `blue-mug`) and its option values or sku. A
+ * sku without a column becomes the text "undefined". Markets store digests of these ids, so this must never change.
+ */
 export const composeId = (productKey: string, ...values: readonly (string | undefined)[]): string =>
   [productKey, ...values.map(String)].join("\n");
 

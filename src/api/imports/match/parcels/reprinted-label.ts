@@ -36,7 +36,7 @@ export function mayBeReprint({ state, rows, tableTexts, parts, exceedsPickList }
   const repeatedParcels = activeFulfillments(state).filter((parcel) =>
     mayRepeat(rows, parcel, parcelsInTable),
   );
-  // Case 1: the rows say `north`. They are suspect if the parcel left from there, and nothing is left to ship there.
+  // Case 1: the rows say `north`. They are suspect if the parcel left from there, and too little is left to ship there.
   const namedLocations = locationsNamedBy(state, rows);
   if (namedLocations.size > 0)
     return exceedsPickList && repeatedParcels.some((parcel) => tookUnitsFromAll(parcel, namedLocations));
