@@ -22,6 +22,7 @@ export const twistJobs = {
   "a hidden row": ["edit", "receive", "count", "track"],
   "a hidden column": ["edit", "receive", "count", "track"],
   "a hidden sheet": ["edit", "receive", "count", "track"],
+  "an empty cell written as a formula": ["edit", "receive", "count", "track"],
 } as const satisfies Record<string, readonly Job[]>;
 export type Twist = keyof typeof twistJobs;
 
@@ -141,6 +142,10 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
     else if (dice.chance(0.5)) draft.truths.push("answer=hidden-sheet=read", "sheet=Today");
     // The author sees only the cover, and does not know of the table.
     else draft.isWrong = true;
+  },
+  // A spreadsheet shows `=""` as an empty cell, so the author sees a row that changes nothing.
+  "an empty cell written as a formula"({ rows }, _dice, _job, spare) {
+    if (!rows.some(({ key }) => key === spare.key)) rows.push({ ...spare, value: '=""' });
   },
 };
 
