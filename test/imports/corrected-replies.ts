@@ -32,5 +32,25 @@ const corrections: Readonly<Record<string, (difference: FileDifference) => boole
         .replace("--column is the parameter column=NAME=HEADING, and ", ""),
 };
 
+interface DryRunReply {
+  readonly data?: {
+    readonly problems?: readonly { readonly code?: string }[];
+    readonly problemCount?: number;
+  };
+}
+
+/**
+ * Release 0.9 called items unknown although another column had their skus. A dry run that finds unknown items now
+ * offers that column as its first problem. Returns the reply without the offer, so that the rest can be compared.
+ */
+export function withoutSkuColumnOffer(reply: object): object {
+  const { data } = reply as DryRunReply;
+  const [first, ...problems] = data?.problems ?? [];
+  const hasOffer = first?.code === "sku-column" && problems.some(({ code }) => code === "unknown-item");
+  return hasOffer
+    ? { ...reply, data: { ...data, problems, problemCount: Number(data?.problemCount) - 1 } }
+    : reply;
+}
+
 export const isCorrected = (difference: FileDifference): boolean =>
   Object.values(corrections).some((explains) => explains(difference));

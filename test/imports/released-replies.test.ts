@@ -17,7 +17,7 @@ import {
   type WorldOptions,
 } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { checkOutRelease, needsRelease, programPaths } from "../payouts/old-release.ts";
-import { isCorrected } from "./corrected-replies.ts";
+import { isCorrected, withoutSkuColumnOffer } from "./corrected-replies.ts";
 import { replyDifferences } from "./reply-differences.ts";
 
 /** A request's method and path, and its body. A body that is not UTF-8 is in base 64. */
@@ -89,7 +89,7 @@ test(
         const [before, now] = (await sendToBoth(step)) as [{ status: number }, { status: number }];
         const [request, file] = step;
         compared++;
-        for (const difference of replyDifferences(before, now))
+        for (const difference of replyDifferences(before, withoutSkuColumnOffer(now)))
           if (!isCorrected({ request, file, ...difference }))
             unexplained.push(
               JSON.stringify({ scenario: i + 1, request, file: file.slice(0, 200), ...difference }),
