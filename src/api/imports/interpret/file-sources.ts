@@ -24,7 +24,7 @@ export class FileSources {
     const system = format.name.replace(/-.*/, "");
     this.#platform = {
       system,
-      hasGloballyUniqueIds: format.hasGloballyUniqueIds === true,
+      generatesIds: format.hasGloballyUniqueIds === true,
       hasNoIds: format.hasNoIds === true,
     };
   }

@@ -3,11 +3,11 @@
  * import finds the item again. A source has the platform's name (`system`) and two digests: `handle` stands for the
  * product, and `variant` for the item within that product.
  *
- *     the shop knows the item as            `handle` hashes      `variant` hashes
- *     size L of the product `blue-mug`      system, blue-mug     L
- *     the variant V7 of the product P3      system, P3           V7
- *     the product 17, which is named `Mug`  system, 17, Mug      17
- *     size L of that product 17             system, 17, Mug      17, L
+ *     case          the shop knows the item as            `handle` hashes      `variant` hashes
+ *     by options    size L of the product `blue-mug`      system, blue-mug     L
+ *     by own id     the variant V7 of the product P3      system, P3           V7
+ *     by number     the product 17, which is named `Mug`  system, 17, Mug      17
+ *     by number     size L of that product 17             system, 17, Mug      17, L
  *
  * `blue-mug`, `P3` and `17` are *product keys*. A key that is a number is hashed with the name, because two merchants
  * can both have a product 17.
@@ -25,8 +25,8 @@ import { type ShopItem, splitIdentity } from "./shops/shop-format.ts";
 
 export interface Platform {
   readonly system: string;
-  /** Whether the platform generates item ids that are unique across all its shops, as Square does. */
-  readonly hasGloballyUniqueIds: boolean;
+  /** Whether the platform generates a permanent id for every item, as Square does. */
+  readonly generatesIds: boolean;
   /** Whether the platform exports neither ids nor product keys, as Etsy does. */
   readonly hasNoIds: boolean;
 }
@@ -54,50 +54,56 @@ export function findShopKeys(platform: Platform, item: ShopItem, cells: FieldTex
 }
 
 function keysFromIds(platform: Platform, item: ShopItem, cells: FieldTexts): ShopKeys | undefined {
-  const { system } = platform;
-  // `item.id` is either the item's `ownId`, such as `V7`, or is composed of its product key and its option values.
-  const { productKey, ownId, optionValues } = splitIdentity(item);
+  const { productKey } = splitIdentity(item);
   const productName = item.variant?.product ?? cells.name ?? "";
-  const hasGlobalId = platform.hasGloballyUniqueIds && item.id !== "";
+  const hasGeneratedId = platform.generatesIds && item.id !== "";
   // A key says nothing new if it is missing, or only repeats the sku or the name.
   if (productKey === "") return undefined;
   if (!item.variant && item.id === cells.sku) return undefined;
-  if (!hasGlobalId && isCopyOfName(productKey, productName)) return undefined;
+  if (!hasGeneratedId && isCopyOfName(productKey, productName)) return undefined;
 
-  const isKeyNumber = isNumericKey(system, productKey);
-  const handle = sourceDigest(isKeyNumber ? [system, productKey, productName] : [system, productKey]);
-  // A product without variants may have `blue-mug` as its id. That is only its product key, which `handle` covers.
-  const isKnownById = ownId !== undefined && (item.variant !== undefined || isKeyNumber);
-  const variant = sourceDigest(isKnownById ? [ownId] : optionValues.filter(isRealOptionValue));
-  const keys: ShopKeys = {
-    knownBy: isKnownById ? "id" : platform.hasNoIds ? "name" : "options",
-    productKey,
-    source: { system, handle, variant },
-    alternativeSources: [],
-  };
-  // Generated ids and numbers stay the same when a product is renamed, although its `handle` changes. A later import
-  // can then find the item by its `permanentId`. An id of only digits never counts as globally unique.
-  if (hasGlobalId && /\D/.test(item.id)) return withUniqueId(keys, item.id);
-  return hasGlobalId || (isKeyNumber && item.id !== "") ? withNumberedId(keys, item.id) : keys;
+  const keys = keysByOptionsOrOwnId(platform, item, productName);
+  // Two kinds of id stay the same when a product is renamed, even if its `handle` changes: tokens such as `X7K2Q`, and
+  // numbers. A later import can then find the item by that *permanent id*.
+  const isToken = hasGeneratedId && /\D/.test(item.id);
+  if (isToken) return withToken(keys, item.id);
+  const isNumbered = hasGeneratedId || (item.id !== "" && isNumericKey(platform.system, productKey));
+  return isNumbered ? keysByNumber(keys, item.id) : keys;
 }
 
-function withUniqueId(keys: ShopKeys, id: string): ShopKeys {
-  const { system } = keys.source;
-  // An earlier file may have listed the item without a product. The id then served as the product key.
-  const sourceWithoutProduct = { system, handle: sourceDigest([system, id]), variant: "" };
-  const permanentId = { digest: sourceDigest([id]), isGloballyUnique: true };
-  return { ...keys, permanentId, alternativeSources: [sourceWithoutProduct] };
+/** Computes `handle` for all cases of the table above, and `variant` for the first two. */
+function keysByOptionsOrOwnId({ system, hasNoIds }: Platform, item: ShopItem, productName: string): ShopKeys {
+  // `ownId` is undefined if the shop gives the item no id of its own.
+  const { productKey, ownId, optionValues } = splitIdentity(item);
+  const isKeyNumber = isNumericKey(system, productKey);
+  const handle = sourceDigest(isKeyNumber ? [system, productKey, productName] : [system, productKey]);
+  // A product without variants may have `blue-mug` as its id. That only repeats its product key, and is not hashed
+  // again.
+  const onlyRepeatsKey = item.variant === undefined && !isKeyNumber;
+  const shared = { productKey, alternativeSources: [] };
+  if (ownId !== undefined && !onlyRepeatsKey)
+    return { ...shared, knownBy: "id", source: { system, handle, variant: sourceDigest([ownId]) } };
+  const variant = sourceDigest(optionValues.filter(isRealOptionValue));
+  return { ...shared, knownBy: hasNoIds ? "name" : "options", source: { system, handle, variant } };
 }
 
 /**
- * Handles the last two lines of the table above. The market can search only the stored `variant` digests for an id, so
- * `variant` must hash the whole id: the composed "17, L", and not just L. The source with just L becomes an
- * alternative.
+ * The case "by number". The market can search only the stored `variant` digests for an id, so `variant` is replaced by
+ * the digest of the whole id: "17, L", and not just L. The source with just L becomes an alternative.
  */
-function withNumberedId(keys: ShopKeys, id: string): ShopKeys {
+function keysByNumber(keys: ShopKeys, id: string): ShopKeys {
   const permanentId = { digest: sourceDigest([id]), isGloballyUnique: false };
   const source = { ...keys.source, variant: permanentId.digest };
   return { ...keys, permanentId, source, alternativeSources: [keys.source] };
+}
+
+/** Adds a token, which is unique across all shops of its platform. The source stays as it is. */
+function withToken(keys: ShopKeys, token: string): ShopKeys {
+  const { system } = keys.source;
+  // An earlier file may have listed the item without a product. The token then served as the product key.
+  const sourceWithoutProduct = { system, handle: sourceDigest([system, token]), variant: "" };
+  const permanentId = { digest: sourceDigest([token]), isGloballyUnique: true };
+  return { ...keys, permanentId, alternativeSources: [sourceWithoutProduct] };
 }
 
 /** `Blue Mug` is a copy of the name. Without a space or a capital, as in `mug`, it may be a real key. */

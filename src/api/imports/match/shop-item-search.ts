@@ -1,9 +1,10 @@
 /**
  * Searches for the existing item that a row of a shop platform's export (such as Shopify's) describes.
  *
- * The market stores with each imported item its *source*: digests of the texts by which the shop knows the item.
- * Normally a row has the source of its item. It does not in a first import, or after the merchant has edited the item
- * in the shop. The caller then tries the `findBy…` functions here, each of which follows one other clue.
+ * The market stores with each imported item its *source*: one digest for the shop's product, and an *item digest* of
+ * the item's id or options. Normally a row has the source of its item. It does not in a first import, or after the
+ * merchant has edited the item in the shop. The caller then tries the `findBy…` functions here, each of which follows
+ * one other clue.
  *
  * A clue can mislead, so the found item's own source is checked too. Say that the row and the item `Mug` share a sku:
  *
@@ -123,10 +124,12 @@ function mayBeSameGoods(stored: ItemSource, { knownBy, source }: ShopExportIdent
     case "options":
       // Another key or other options mean another item. A shop may well have two products called `Mug`.
       return false;
-    case "name":
-      // Here a source is made of the name and the sku. If it has the row's name, then its sku differs, and the row is
-      // another item. If it has an older name, the item was since renamed both in the shop and in the market.
-      return !isSameProduct(stored, source);
+    case "name": {
+      // The name serves as the product's key. So a stored source with another key dates from before a renaming, which
+      // the user has since made in the market too. With the same key, only the sku can differ, which means other goods.
+      const wasRenamed = !isSameProduct(stored, source);
+      return wasRenamed;
+    }
   }
 }
 

@@ -41,7 +41,10 @@ export interface VariantSearch {
   readonly rowWithMarketNames: ItemFileRow;
   /** The market's variants of the row's product. */
   readonly marketVariants: readonly ItemRow[];
-  /** Those variants, and the items without a product that an earlier row `Mug` has added (the first line above). */
+  /**
+   * Those variants, and the items without a product that earlier imports of a row `Mug` have added (the first line
+   * above).
+   */
   readonly family: ReadonlySet<ItemRow>;
   /** The family's items whose options do not contradict the row's, grouped by how well their options fit. */
   readonly byOptions: ItemsByOptionsMatch;
@@ -83,7 +86,7 @@ export class VariantSearchBuilder {
     const marketHasProductWithId = variantsOf(namesWithId).length > 0;
     const variantNames = marketHasProductWithId ? namesWithId : plainNames;
     const marketVariants = variantsOf(variantNames);
-    // The items that earlier rows `Mug` have added do not belong to the product `Mug (mug-2)`.
+    // The items that earlier imports added as plain `Mug` do not belong to the product `Mug (mug-2)`.
     const itemsOfEarlierRows = marketHasProductWithId ? [] : candidates.withHandleOf(source);
     const familiesOfBatch = this.#families.get(candidates) ?? new Map<string, ItemFamily>();
     const familyKey = `${source.handle} ${variantNames.product}`;

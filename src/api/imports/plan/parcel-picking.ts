@@ -3,21 +3,19 @@
  * comes from the order's *pick list*, which tells the packers what to fetch. Its entries are *parts*: units of one item
  * at one location. For example, an order is for 5 mugs, and its pick list has 2 at `north` and 3 at `south`:
  *
- *   the parcel's row names            the parcel ships
- *   only `north`                      2 mugs from `north`, which is that location's *share*
- *   the mugs' line, 1, and `south`    1 mug from `south`, as the row says
- *   neither units nor a location      all 5 mugs, from where the pick list has them
+ *   the parcel's row names                      the parcel ships
+ *   only the location `north`                   the 2 mugs at `north`
+ *   the mugs, the quantity 1, and `south`       1 mug from `south`, as the row says
+ *   neither units nor a location                all 5 mugs, from where the pick list has them
  *
- * A share is the order lines that a location packs. A bundle is packed at one location, which may fetch some of its
- * components from another.
+ * In the first case, the parcel ships the location's *share*: everything that the location is to pack. That is normally
+ * the units that lie there. But a bundle is packed at one location, even if some of its components lie at another.
  *
- * The shipped parts are then taken off the pick list, so that the order's next parcel gets only the rest. A parcel that
- * may repeat a recorded one gets an error (a `Finding`) instead. A "text" is always a tracking text.
+ * The shipped parts are then taken off the pick list, so that the order's next parcel gets only the rest.
  */
 
 import { linesToShip, parcelsWithTracking } from "../../../features/orders/fulfillments.ts";
 import { parcelAtLocation } from "../../../market/changes/parcel-at-location.ts";
-import { currentTracking } from "../../../market/changes/shown-order.ts";
 import type { LineQuantities, PickedParts } from "../../../market/tables/order-events.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
@@ -29,49 +27,46 @@ import {
   partsFromPickList,
   takeFromPickList,
 } from "../match/parcels/pick-list.ts";
-import { compareWithRecordedParcels, hasOtherParcelFrom } from "../match/parcels/recorded-parcels.ts";
-import { wasReplaced } from "../match/parcels/replaced-parcel.ts";
-import { mayBeReprint } from "../match/parcels/reprinted-label.ts";
+import { compareWithRecordedParcels } from "../match/parcels/recorded-parcels.ts";
 import { agreesWithStatedQuantity } from "../match/parcels/stated-quantity.ts";
 import type { FulfillCommand, ImportedParcel } from "./parcel-command.ts";
+import { otherUnitsProblem, repetitionProblem, trackingTextProblem } from "./parcel-repetition.ts";
 
 /** The order lines that one location packs, each with its quantity and its parts. */
 type Share = ReturnType<typeof parcelAtLocation>;
 
-const otherUnitsProblem = finding.parcelConflict`The order has a parcel with this tracking text and other units. Undo it on the order's page, or give this parcel its own text.`;
-
 /**
- * `fromRows` is the command as far as the rows alone determine it. Returns the completed command, and what is left of
- * the pick list for the order's next parcel.
+ * `fromRows` is the market's command as far as the rows alone determine it. Returns the completed command, and what is
+ * left of the pick list for the order's next parcel. Returns an error if the parcel may repeat a recorded one.
  */
 export function followPickList(
   parcel: ImportedParcel,
   fromRows: FulfillCommand,
 ): { readonly command: FulfillCommand; readonly restOfPickList: ListedParts | undefined } | Finding {
-  // `state` is the order with its recorded parcels, and `packingView` has its unshipped units. `restOfPickList` is what
-  // the table's earlier parcels have left of the pick list.
-  const { state, rows, packingView, restOfPickList } = parcel;
-  // A market with older rules cannot record parts, so no pick list was read.
+  // `state` is the order with its recorded parcels. `restOfPickList` is what the table's earlier parcels have left.
+  const { state, rows, restOfPickList } = parcel;
+  // No pick list is read for a market that still runs a version of Bazaar in which parcels have no parts.
   if (restOfPickList === undefined) return { command: fromRows, restOfPickList };
 
-  // 1. Check that the parcel is new. The command of a recorded parcel is left as it is, because the market refuses it.
+  // 1. Compare the rows with the order's parcels that have the same tracking text.
   const comparison = compareWithRecordedParcels(state, rows);
+  // This very parcel is recorded already. Its command is sent unchanged, and the market refuses it harmlessly.
   if (comparison === "recorded") return { command: fromRows, restOfPickList };
+  // That parcel has the same order lines, but other quantities.
   if (comparison === "changed") return otherUnitsProblem;
-  // The parcel is new: no parcel with its text has any of its order lines. But such a parcel may exist with other
-  // lines.
+  // The rows describe a further parcel. Its text may still be in use, as the word "untracked" often is.
   const lastWithSameText = parcelsWithTracking(state, fromRows.tracking).at(-1);
   const isTextInUse = lastWithSameText !== undefined;
   const textProblem = trackingTextProblem(parcel, fromRows.tracking, isTextInUse);
   if (textProblem !== undefined) return textProblem;
 
-  // 2. Choose the order lines. If the order has changed since the pick list was read, its unshipped units serve
-  // instead.
-  const pickList = currentPickList(restOfPickList, packingView);
+  // 2. Choose the order lines. If the order has changed since the pick list was read, `currentPickList` builds a new
+  // list from `packingView`, which has the order's unshipped units with the locations at which they were reserved.
+  const pickList = currentPickList(restOfPickList, parcel.packingView);
   const share = shareToShip(parcel, fromRows, pickList);
   if (share instanceof Finding) return share;
   const withUnits = share === undefined ? fromRows : replaceLocationByShare(fromRows, share);
-  // The market refuses a text that is in use. `onceAfter` makes that check ignore the parcels up to this id.
+  // The market refuses a text that is in use. `onceAfter` tells it to overlook the parcels up to the one with this id.
   const command: FulfillCommand = isTextInUse ? { ...withUnits, onceAfter: lastWithSameText.id } : withUnits;
   const lines = linesToShip(state, command);
   // A `reason` means that the market would refuse the command. The caller finds the same refusal, and handles it.
@@ -87,26 +82,6 @@ export function followPickList(
   return { command: needsParts ? { ...command, parts } : command, restOfPickList: rest };
 }
 
-/** Checks that a new parcel may have this text. `isTextInUse` says that another parcel of the order has it. */
-function trackingTextProblem(
-  { state, tableTexts }: ImportedParcel,
-  tracking: string,
-  isTextInUse: boolean,
-): Finding | undefined {
-  // A word such as "untracked" may name several parcels. But a text with a digit is a label's number and names only
-  // one, so the rows would give that recorded parcel other units.
-  if (isTextInUse && /\d/.test(tracking)) return otherUnitsProblem;
-  // The order may have a parcel with the text `00123`, while the table has `123`.
-  const withZeros = [...currentTracking(state).values()].find(
-    (text) => text !== tracking && text.replace(/^0+/, "") === tracking,
-  );
-  if (withZeros !== undefined)
-    return finding.parcelConflict`The order has a parcel with the tracking text ${{ withZeros }}. A spreadsheet may have dropped its leading zeros: format the column as text, and paste it again.`;
-  if (wasReplaced(state, tracking, tableTexts))
-    return finding.parcelConflict`The parcel with this tracking text was undone, and another was recorded since. If this one has left too, record it on the order's page.`;
-  return undefined;
-}
-
 /**
  * Returns the share that the parcel ships if its rows name a location on the pick list, but no order lines. Returns
  * `undefined` if the parcel does not ship a share.
@@ -120,7 +95,8 @@ function shareToShip(
   const listed = pickList.find((part) => foldName(part.location) === foldName(location))?.location;
   if (listed === undefined) return undefined;
   const share = parcelAtLocation({ ...packingView, parts: pickList }, listed);
-  // A row may state a quantity without naming an order line. The share is shipped only if it fits that quantity.
+  // A row may state a quantity without naming an order line. If the share does not fit that quantity, the parcel is
+  // taken to ship all the rest of the order, and the caller compares the quantity with that.
   if (share.length > 0) return agreesWithStatedQuantity(state, rows, share) ? share : undefined;
   // The location has only components of bundles, and another location packs those bundles.
   return finding.parcelConflict`On the pick list, ${{ at: listed }} only supplies parts for another location's parcel. Write the location that packs it, or none. If all units did leave this location, give "line" and "quantity".`;
@@ -143,29 +119,4 @@ function partsOfLines(
     const namedParts = partsOfRow(state.order, { ...(rowOfLine ?? (rows[0] as ParcelRow)), lineAndQuantity });
     return namedParts.length > 0 ? namedParts : partsFromPickList(state.order, pickList, lineAndQuantity);
   });
-}
-
-/**
- * Returns an error if the rows may describe a parcel that is already recorded, instead of a further parcel. `parts` are
- * what the rows would ship. `exceededLocations` are the locations at which the pick list has fewer units than that.
- */
-function repetitionProblem(
-  { state, rows, tableTexts, tableTextsIncludingVoided }: ImportedParcel,
-  parts: PickedParts,
-  exceededLocations: readonly string[],
-  isTextInUse: boolean,
-): Finding | undefined {
-  // Shipping more from a location than the pick list has there is normally allowed. But the rows are probably meant to
-  // correct an earlier parcel in two cases: that parcel has the same text, or it has left from the same location and
-  // the table does not list its text.
-  const doubtful = exceededLocations.find(
-    (location) => isTextInUse || hasOtherParcelFrom(state, tableTexts, location),
-  );
-  if (doubtful !== undefined)
-    return finding.parcelConflict`The pick list does not have these units at ${{ doubtful }}, and the order has a parcel that may be this one. Correct that parcel on the order's page, or record this one there.`;
-  // When a label is reprinted, the table often marks the original label as voided. So voided texts are compared too.
-  const exceedsPickList = exceededLocations.length > 0;
-  if (mayBeReprint({ state, rows, tableTexts: tableTextsIncludingVoided, parts, exceedsPickList }))
-    return finding.parcelConflict`This may be a reprinted label of a parcel that has left, and would ship another location's units. If so, choose “Edit tracking” on the order's page. If it is a further parcel, write the location that the pick list has for it in the column "location", or choose “Mark as fulfilled” on the order's page.`;
-  return undefined;
 }

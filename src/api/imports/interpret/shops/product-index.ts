@@ -108,7 +108,7 @@ export class ProductIndex {
     const skuAndId = isGenericTable(this.#layout) ? [cells.sku ?? "", cellUnder("ID")] : [];
     this.#addProduct({
       keys: [key, ...skuAndId.map(stripIdDecimals).map(toProductKey)].filter((one) => one !== ""),
-      // An option such as `Size` has only a column for its value, and its `nameHeading` is empty.
+      // Each option is a pair of headings, as in `Option1 Name` and `Option1 Value`. For `Size`, the first is empty.
       optionNames: options.map(([nameHeading]) => nameHeading && cellUnder(nameHeading)),
       id: cellUnder(...handle) || name,
       stockTracking: cellUnder(...stockTracking),
@@ -121,18 +121,22 @@ export class ProductIndex {
     return this.#productByKey.get(key);
   }
 
-  /** Returns `undefined` if the product has no variants. */
+  /**
+   * Returns `undefined` if the product has no variants. Normally all variants use the same key. If they use several, at
+   * most one is the product's name, so some refer to its row. `count`, `units` and `someLacksPrice` then cover only the
+   * first key's variants, which suffices because they are needed only if no variant refers to that row.
+   */
   variantsOf({ keys, cells }: Product): VariantSummary | undefined {
-    // The variants are grouped by the key that they use. The product's name is its first key, before its sku and id.
-    const groups = keys.flatMap((key) => this.#variantsByKey.get(key) ?? []);
-    const [first, second = first] = groups;
+    const summaries = keys.flatMap((key) => this.#variantsByKey.get(key) ?? []);
+    const [first, second] = summaries;
     if (first === undefined) return undefined;
-    const usesSkuOrId = second !== first || first.skus.has(cells.sku ?? "");
-    // The other fields serve only to judge variants that merely share a name, so the first group supplies them.
+    // If the product's sku equals its name, `keys` has that key twice, and both give the same summary.
+    const usesSeveralKeys = second !== undefined && second !== first;
+    const repeatsProductSku = first.skus.has(cells.sku ?? "");
     return {
       ...first,
-      someHasQuantity: groups.some((group) => group.someHasQuantity),
-      someRefersToProductRow: usesSkuOrId || first.someRefersToProductRow,
+      someHasQuantity: summaries.some((summary) => summary.someHasQuantity),
+      someRefersToProductRow: first.someRefersToProductRow || usesSeveralKeys || repeatsProductSku,
     };
   }
 
