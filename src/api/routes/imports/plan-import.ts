@@ -55,6 +55,7 @@ export async function planImport(
   corrections: readonly NameCorrections[] = [],
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
+  // `similar` says what to do with a new row whose name resembles an existing item's.
   const { job, similar } = jobOf(options, readSettingValues(importSettings, context.config));
   const { location, delivery: deliveryName, skipUnknown = false } = options;
   const tables = await TableReads.open(context);
@@ -103,7 +104,8 @@ export async function planImport(
     market: context.config.cluster,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
-    // If true, a row must name a location when its item is stocked only at other locations than `default`.
+    // If true, a row must name a location when its item is stocked only at other locations than `default`. Older
+    // programs, which send no `job` and so cannot answer questions, get this check only on request.
     requiresLocation: (job.canAnswer || options.requireLocation === true) && location === undefined,
     correctedItems: new Map(corrections.flatMap(({ items }) => [...items])),
   };
@@ -132,8 +134,10 @@ function recordLocationAnswers(locations: ImportLocations, options: ImportOption
   if (answerProblem !== undefined) return answerProblem;
   if (location !== undefined && locations.find(location) === undefined)
     return locations.notFoundProblem(location, phrase` ${renamingAdvice(location)}`);
-  // Units that fall to `default` raise a question if their items are stocked elsewhere. Choosing `default` answers it.
-  if (locations.find(location ?? "")?.name === defaultLocation) locations.recordAnswers([defaultLocation]);
+  // Units without a location go to `default`. If their item is stocked elsewhere, the user is asked to confirm that
+  // `default` is a separate place. A user who has sent `location=default` has confirmed that already.
+  const hasChosenDefault = location !== undefined && locations.find(location)?.name === defaultLocation;
+  if (hasChosenDefault) locations.recordAnswers([defaultLocation]);
   return undefined;
 }
 
@@ -152,14 +156,12 @@ async function openFile(
   const blockingQuestions = questions.filter(({ code }) => stopsImport(options.job, code));
   const [openDefaultReading] = readings;
   if (openDefaultReading === undefined) return blockingQuestions;
-  if (earlier === undefined) {
-    if (blockingQuestions.length > 0) return blockingQuestions;
-  } else if (readings.length > 1) {
-    // The market already has a delivery with this name, so no stock will be added. Instead of asking the questions
-    // again, look for the reading that repeats that delivery.
-    const repetition = await findRepetition(readings, earlier);
-    if (repetition !== undefined) return repetition;
-  }
+  if (earlier === undefined && blockingQuestions.length > 0) return blockingQuestions;
+  // If the market already has a delivery with this name, no stock will be added, so no question is asked. It only
+  // matters whether some reading repeats that delivery. If none does, the default reading leads to the error that the
+  // name is taken.
+  const repetition = earlier && readings.length > 1 ? await findRepetition(readings, earlier) : undefined;
+  if (repetition !== undefined) return repetition;
   const file = await openDefaultReading();
   return file instanceof Finding ? file : withQuestions(file, questions);
 }
