@@ -18,7 +18,7 @@ import {
 import { headingRemarks } from "./columns/heading-meaning.ts";
 import { canonicalHeading, numberFields } from "./columns/item-fields.ts";
 import { columnRemedy, type UserColumnMapping } from "./columns/user-column-mapping.ts";
-import { isExport, type TableHeader } from "./table-header.ts";
+import { isExport, isOwnExport, type TableHeader } from "./table-header.ts";
 
 /** Currency codes that are also words, as in "price per cup". They mean a currency only if written in capitals. */
 const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
@@ -45,7 +45,7 @@ export function headerProblem(
   if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
     return finding.noItemColumn`No column has the items' names or skus. Name it "name" or "sku", or choose one of ${{ headings }} with ${columnRemedy("name")} or ${columnRemedy("sku")}.`;
   // Only Bazaar's own export has the column `as exported`. A stocktake heading, such as `Counted`, means a stock count.
-  if (columns.has("exported") && isStocktakeHeading(headingOfField(header, "quantity")))
+  if (isOwnExport(header) && isStocktakeHeading(headingOfField(header, "quantity")))
     return finding.unclearHeading`The quantities in this file are a stocktake, but the column "as exported" would make the import treat them as edits of an export. Delete the column "as exported", and import the file with ${jobRemedy("count")}.`;
   if (perLocationColumns.length > requestLimits.locationsMax)
     return finding.tooLarge`The file has columns for ${perLocationColumns.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`;

@@ -18,7 +18,7 @@ import {
   saysDelivered,
   saysStock,
 } from "./columns/stock-headings.ts";
-import { isExport, type TableHeader } from "./table-header.ts";
+import { isExport, isOwnExport, type TableHeader } from "./table-header.ts";
 
 const jobWords = {
   edit: { file: "a list of items", action: "edit the items", effect: "edits the items" },
@@ -53,7 +53,7 @@ function hintsFromColumns(job: ItemJob, header: TableHeader, quantityHeadings: r
   // Bazaar's own export records each item's original values under `as exported`, so that an import can find the edited
   // cells. If a count does not read that column, it ignores the user's edits. The heading then suggests an edit.
   const exportHeading = header.headings.find((one) => one === "as exported");
-  const ignoresExportedValues = job === "count" && !header.columns.has("exported");
+  const ignoresExportedValues = job === "count" && !isOwnExport(header);
   return {
     receive: quantityHeadings.find(saysDelivered) ?? invoiceHeading,
     count: quantityHeadings.find((one) => saysCounted(one) || listsStockInDelivery(one)),

@@ -27,6 +27,13 @@ const ignoreLocationColumn = columnRemedy("location", "");
 /** Only the job `count` adds up an item's bins. This is the advice for any other import that replaces the stock. */
 export const binsAdvice = phrase`If all rows name bins of one location, use ${jobRemedy("count")} with ${ignoreLocationColumn}.`;
 
+/**
+ * Whether the import replaces the stock from a column of locations that may be bins. The locations in a list of
+ * products, such as a shop's export, are never bins.
+ */
+export const needsBinsAdvice = (job: Job, file: ItemFile): boolean =>
+  job.kind === "edit-and-set-stock" && !file.groupsRowsIntoProducts && file.columns.has("location");
+
 interface Context {
   readonly locations: ImportLocations;
   readonly file: ItemFile;
@@ -75,10 +82,8 @@ function resolveQuantities(
     const location = locations.find(name) ?? addOrRefuse(name, context);
     if (location instanceof Finding) return location;
     if (stocks.has(location.name)) {
-      // The locations in a list of products, such as a shop's export, are never bins.
-      const mayNameBins =
-        job.kind === "edit-and-set-stock" && !file.groupsRowsIntoProducts && file.columns.has("location");
-      return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. ${mayNameBins ? binsAdvice : "Write all of its units there under one name."}`;
+      const advice = needsBinsAdvice(job, file) ? binsAdvice : "Write all of its units there under one name.";
+      return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. ${advice}`;
     }
     stocks.set(location.name, { location: location.name, quantity });
   }

@@ -19,7 +19,7 @@ import { importLimits } from "../findings/limits.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
-import { binsAdvice } from "../match/row-locations.ts";
+import { binsAdvice, needsBinsAdvice } from "../match/row-locations.ts";
 import type { ExistingItemDifference } from "./comparison.ts";
 import { countSurplusQuestion } from "./count-surplus.ts";
 import { RenamedLocationDetector } from "./renamed-locations.ts";
@@ -73,10 +73,7 @@ export class DoubleCountDetector {
    * shelves. So this hint recommends that job to a user who has sent `setStock` instead, and is about to add `A3`.
    */
   #shelfHint(): Finding | undefined {
-    const usesSetStock = this.#job.kind === "edit-and-set-stock";
-    // The locations in a list of products, such as a shop's export, are real locations.
-    const mayNameShelves = !this.#file.groupsRowsIntoProducts && this.#file.columns.has("location");
-    if (!usesSetStock || !mayNameShelves) return undefined;
+    if (!needsBinsAdvice(this.#job, this.#file)) return undefined;
     const added = this.#locations.added.find(({ name }) => this.doubtfulLocations.includes(name));
     if (!added) return undefined;
     return finding.renamedLocation`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`;

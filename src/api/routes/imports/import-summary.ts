@@ -1,6 +1,7 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
 import { columnOptionName } from "../../imports/interpret/columns/user-column-mapping.ts";
+import { isOwnExport } from "../../imports/interpret/table-header.ts";
 import type { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
 import { findAccentedWord } from "../../imports/read/text-encoding.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
@@ -39,7 +40,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     ...(doubtfulLocations.length > 0 && { doubtfulLocations }),
     ...(delivery && { delivery: deliverySummary(delivery) }),
     addedLocations: isRepeatedDelivery ? [] : locations.added,
-    format: file.shop?.name ?? (file.columns.has("exported") ? "bazaar" : "table"),
+    format: file.shop?.name ?? (isOwnExport(file.table.header) ? "bazaar" : "table"),
     sheet: sheet?.name,
     encoding: encoding.label,
     columns,
