@@ -126,3 +126,6 @@ export const wordSearchSince = 14;
 
 /** From this version, replicas tell each other who holds a cache lease, and a new leader asks those holders to surrender. */
 export const surrendersSince = 15;
+
+/** The rules of release 2.0. Each rule set says what it changes at this version. */
+export const safeDefaultsSince = 16;
