@@ -26,8 +26,7 @@ services:
     command:
       - up
       - --host=0.0.0.0
-      # Every restart sets this kind again. Remove the line before you use `bazaar access private`.
-      - --access=shop
+      - --min-access=shop
       - --allow-origin=${SHOP_ORIGIN:?}
       - --trust-proxy=172.30.80.1
     environment:

@@ -33,7 +33,7 @@ restore:
   # A time, as for `bazaar restore --until`. Empty: the newest state.
   until: ""
 
-# open, shop or private. Every start of a pod sets it again.
+# open, shop or private. A start makes the market at least this strict. To loosen it, also run `bazaar access`.
 access: shop
 
 # The name of a Secret of the type kubernetes.io/tls. Empty: plain HTTP.

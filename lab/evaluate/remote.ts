@@ -109,7 +109,7 @@ async function planRemoteWorkload(
   }
   throw usageFailure(
     `${url} has too little stock for the experiment, so no order was placed.`,
-    "Give each item 200 units or more, or start a new market with --market examples/evaluation.json.",
+    "Give each item 200 units or more, or start a new market with --market examples/evaluation.json --access open.",
   );
 }
 

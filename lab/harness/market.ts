@@ -52,7 +52,7 @@ export interface MarketOptions {
   /** The value of `--log-keep`, in mebibytes. */
   readonly logKeep?: number;
   readonly logSegment?: number;
-  /** The content of a market file, with which the market is created. */
+  /** The content of a market file, with which the market is created. It is open unless `words` say otherwise. */
   readonly definition?: object;
   /** Runs the market from another checkout, such as an older release: the path of that checkout's `bin/bazaar.mjs`. */
   readonly entry?: string;
@@ -108,6 +108,13 @@ if { tr "\\0" " " < "/proc/$0/cmdline" || ps -ww -o args= -p "$0"; } 2> /dev/nul
 fi
 if [ -n "$2" ]; then rm -rf -- "$2"; fi`;
 
+/** Returns a market file that has a shop's shipping, covered bundles and hidden figures only if `definition` states them. */
+function plainMarketFile(definition: object): string {
+  const stated: object | undefined = Reflect.get(definition, "itemDefaults");
+  const itemDefaults = { requiresShipping: false, coversBundles: false, ...stated };
+  return JSON.stringify({ hideSalesFigures: false, ...definition, itemDefaults });
+}
+
 export class Market {
   readonly directory: string;
   /** The data directory of the market. */
@@ -141,7 +148,7 @@ export class Market {
     const market = new Market(options);
     try {
       if (options.definition !== undefined) {
-        writeFileSync(market.file("market.json"), JSON.stringify(options.definition));
+        writeFileSync(market.file("market.json"), plainMarketFile(options.definition));
       }
       await options.prepare?.(market.data);
       await market.up();
@@ -178,9 +185,10 @@ export class Market {
     const limited =
       openFilesMax === undefined ? [] : ["sh", "-c", `ulimit -n ${openFilesMax} && exec "$0" "$@"`];
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
+    const openForTests = options.definition && { BAZAAR_MIN_ACCESS: "open" };
     const child = spawn(command, rest, {
       stdio: ["ignore", "pipe", "pipe"],
-      env: { ...environmentWithoutBazaarSettings(), ...environment },
+      env: { ...environmentWithoutBazaarSettings(), ...openForTests, ...environment },
       // Use a separate process group, so that Ctrl-C reaches only the calling process, which may still need the market.
       detached: true,
     });

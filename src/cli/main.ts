@@ -8,7 +8,7 @@ import { askSupervisorOrThrow } from "../processes/supervisor/control/control-cl
 import { readCourseClusterFile } from "../processes/supervisor/data-directory/data-directory.ts";
 import { followSuccessors } from "../processes/supervisor/data-directory/successor.ts";
 import { isDiskFull } from "../replication/wal/disk-full.ts";
-import { findOtherMarket, unnamedSettingsFile } from "./arguments/folder-settings.ts";
+import { findOtherMarket, usesFolderShop } from "./arguments/folder-settings.ts";
 import { helpText } from "./arguments/help-text.ts";
 import { isInstalledPackage, npmBannerWarning } from "./arguments/invocation.ts";
 import {
@@ -91,7 +91,7 @@ async function run(words: readonly string[]): Promise<ExitCode> {
           throw new CommandFailure(exitCodes.unreachable, error.message);
         const failure =
           (await explainNotRunning(error, parsed, resolved)) ??
-          toCommandFailure(error, unnamedSettingsFile(resolved.settings));
+          toCommandFailure(error, usesFolderShop(resolved.settings));
         // A usage error may be about a value that the user cannot see. A settings file is open to read, a variable is not.
         const variables = resolved.settings.filter(({ source }) => source === "variable");
         throw failure.exitCode === exitCodes.usage ? withSettingOrigins(failure, variables) : failure;
@@ -126,10 +126,9 @@ async function explainNotRunning(
 
 /**
  * Converts any error to a message and an exit code. Error classes are recognized by name rather than `instanceof`,
- * because the bundled CLI and separately loaded modules each have their own copy of a class. `shopFile` is the
- * settings file with which the command's market is started.
+ * because the bundled CLI and separately loaded modules each have their own copy of a class.
  */
-function toCommandFailure(error: unknown, shopFile?: string): CommandFailure {
+function toCommandFailure(error: unknown, isInShop = false): CommandFailure {
   if (!(error instanceof Error)) return new CommandFailure(exitCodes.failure, String(error));
   if (isDiskFull(error)) {
     return new CommandFailure(exitCodes.failure, `The disk is full (${error.message}).`, [
@@ -141,10 +140,8 @@ function toCommandFailure(error: unknown, shopFile?: string): CommandFailure {
     case "CommandFailure":
       return error as CommandFailure;
     case "NotRunning": {
-      const start =
-        shopFile === undefined
-          ? `${isInstalledPackage ? quoteCommand("up") : "`npm start`"} starts the default market.`
-          : `${quoteCommand("up", `--config ${shopFile}`)} starts this folder's shop.`;
+      const up = isInstalledPackage || isInShop ? quoteCommand("up") : "`npm start`";
+      const start = `${up} starts ${isInShop ? "this folder's shop" : "the default market"}.`;
       return new CommandFailure(exitCodes.unreachable, error.message, [
         `If your market runs, give its data directory with --data DIR. ${start}`,
       ]);

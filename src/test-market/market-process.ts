@@ -48,6 +48,7 @@ export class MarketProcess {
       ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !withheldVariables.test(name))),
       BAZAAR_TOKEN: token,
       BAZAAR_PORT: "0",
+      BAZAAR_MIN_ACCESS: "open",
       TEST_MARKET_DIRECTORY: directory,
     };
     const main = fileURLToPath(moduleUrl("./main.ts", import.meta.url));

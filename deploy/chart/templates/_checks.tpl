@@ -28,7 +28,7 @@
   {{- fail "`archive.url` must begin with s3://. For a directory, set `archive.claim`." -}}
 {{- end -}}
 {{- range $name, $_ := .settings -}}
-  {{- if has $name (list "data" "port" "log" "join" "create-on" "market" "orders" "host-name" "host-address" "access" "archive" "tls-cert" "tls-key" "secret" "token" "log-password") -}}
+  {{- if has $name (list "data" "port" "log" "join" "create-on" "market" "orders" "host-name" "host-address" "access" "min-access" "archive" "tls-cert" "tls-key" "secret" "token" "log-password") -}}
     {{- fail (printf "The chart sets `%s` itself. Remove it from `settings`, and see values.yaml." $name) -}}
   {{- end -}}
 {{- end -}}

@@ -10,7 +10,7 @@ BAZAAR_{{ $name | upper | replace "-" "_" }}: {{ kindIs "slice" $value | ternary
 # The root of a volume belongs to root, so only a folder in it can be private.
 BAZAAR_DATA: /data/market
 BAZAAR_JOIN: {{ .log | quote }}
-BAZAAR_ACCESS: {{ .access }}
+BAZAAR_MIN_ACCESS: {{ .access }}
 BAZAAR_SECRET_FILE: {{ $secrets }}/secret
 BAZAAR_TOKEN_FILE: {{ $secrets }}/token
 {{- if regexMatch "^[a-z]+://[^/]*@" .log }}

@@ -1,8 +1,9 @@
 /** Generates random commands that manage API keys and access settings, for property tests. */
 import fc from "fast-check";
 import type { access } from "../../../src/features/access/feature.ts";
-import { accessKinds, scopes } from "../../../src/features/access/tables.ts";
+import { scopes } from "../../../src/features/access/tables.ts";
 import { position } from "../../../src/lib/units.ts";
+import { accessKinds } from "../../../src/market/definition/definition.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const accessKindArbitrary = fc.constantFrom(...accessKinds);

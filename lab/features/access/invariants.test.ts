@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JournalChange } from "../../../src/app/schema.ts";
-import { type AccessKind, defaultAccess } from "../../../src/features/access/tables.ts";
+import { defaultAccess } from "../../../src/features/access/tables.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { itemId, position, ticks } from "../../../src/lib/units.ts";
+import type { AccessKind } from "../../../src/market/definition/definition.ts";
 import { findBuyerLimitViolation } from "./invariants.ts";
 
 /**

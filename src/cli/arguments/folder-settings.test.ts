@@ -1,30 +1,29 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { CommandFailure } from "../../lib/command-line/command-failure.ts";
-import { readDataOfFolder } from "./folder-settings.ts";
+import { findShopSettings } from "./folder-settings.ts";
 
-test("only `up` and `recover` refuse a folder whose settings name other data, or none that can be read", async (t) => {
+test("a settings file applies to the data directory beside it that it names, and to no other", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-folder-"));
   t.after(() => rmSync(folder, { recursive: true }));
-  t.mock.method(process.stderr, "write", () => true);
-  for (const [text, isRefused, named] of [
-    ["{}", false, undefined],
-    ['{ "data": "./data/", "prot": 1 }', false, "./data/"],
-    ['{ "data": "live" }', true, "live"],
-    ['{ "data": "live', true, undefined],
-    ['{ "data": "data", "data": "live" }', true, undefined],
+  const file = join(folder, "bazaar.json");
+  mkdirSync(join(folder, "live"));
+  symlinkSync("live", join(folder, "link"));
+  for (const [text, data, applies] of [
+    ["{}", "data", true],
+    ["{}", "live", false],
+    ['{ "data": "./data/", "prot": 1 }', "data", true],
+    ['{ "data": "live" }', "data", false],
+    ['{ "data": "live" }', "link", true],
   ] as const) {
-    writeFileSync(join(folder, "bazaar.json"), text);
-    assert.equal((await readDataOfFolder(folder, "down"))?.value, named, text);
-    for (const subcommand of ["up", "recover"]) {
-      const advice = await readDataOfFolder(folder, subcommand).then(
-        () => "",
-        (error: CommandFailure) => error.advice.join(),
-      );
-      assert.match(advice, isRefused ? /--config bazaar.json`.*--data data`/ : /^$/, text);
-    }
+    writeFileSync(file, text);
+    const found = await findShopSettings(join(folder, data));
+    assert.equal(found?.path, applies ? file : undefined, `${text} for ${data}`);
+  }
+  for (const text of ['{ "data": "live', '{ "data": "data", "data": "live" }']) {
+    writeFileSync(file, text);
+    await assert.rejects(findShopSettings(join(folder, "data")), /"data" (cannot be read|appears twice)/);
   }
 });

@@ -1,48 +1,50 @@
 /**
- * Makes every command in a shop's folder mean the same market. Without `--data` and `--config`, the folder's settings
- * file names the data directory. Its other settings apply only with `--config`.
+ * Makes every command in a shop's folder use the shop's settings. Without `--config`, a command's settings file is the
+ * `bazaar.json` that names its data directory, either in the working directory or beside the data.
  */
 import { existsSync, realpathSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { data } from "../../lib/command-line/subcommand.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { followSuccessors, outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
 import { type ParsedSubcommand, subcommandSpec } from "./parse.ts";
-import type { FlagsOf } from "./subcommand-table.ts";
 
 export const folderSettingsFile = "bazaar.json";
 
-/** Whether the subcommand means the folder's shop. `tier` has its own default, and a staging copy is another market. */
-export const meansFolderShop = ({ subcommand, given }: ParsedSubcommand): boolean =>
-  subcommandSpec(subcommand).flags.data === data && !given.has("staging") && existsSync(folderSettingsFile);
+/** Whether the subcommand can mean a shop. `tier` has its own default, and a staging copy is another market. */
+export const mayMeanShop = ({ subcommand, given }: ParsedSubcommand): boolean =>
+  subcommandSpec(subcommand).flags.data === data && !given.has("staging");
+
+export interface ShopSettingsFile {
+  readonly path: string;
+  /** The file's setting `data`, if it has one. */
+  readonly data?: { readonly value: string; readonly line: number } | undefined;
+}
+
+const realPath = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path));
 
 /**
- * Reads `data` from the settings file in `folder`. `up` and `recover` would otherwise change a market with only one of its
- * settings, so for them this throws `CommandFailure` unless the file agrees with the default directory.
+ * Finds the settings file of a command that has no `--config`. `statedData` comes from `--data` or its variable. Throws
+ * `CommandFailure` if it cannot be read which data a file names.
  */
-export async function readDataOfFolder(
-  folder: string,
-  subcommand: string,
-): Promise<{ readonly value: string; readonly origin: string } | undefined> {
-  const path = join(folder, folderSettingsFile);
-  const entry = await (await import("./settings-files.ts")).readDataSetting(path);
-  if (entry === undefined) return undefined;
-  const isRead = typeof entry !== "string";
-  const isDefault = isRead && resolve(folder, entry.value) === resolve(folder, data.default);
-  if (!isDefault && ["up", "recover"].includes(subcommand))
-    throw usageFailure(
-      isRead
-        ? `${path} names the data directory ${entry.value}, but --config does not name that file.`
-        : entry,
-      `For the shop that the file describes, run ${quoteCommand(subcommand, `--config ${folderSettingsFile}`)}.`,
-      `For the market in the default directory, run ${quoteCommand(subcommand, `--data ${data.default}`)}.`,
-    );
-  if (isRead) return { value: entry.value, origin: `${resolve(path)}, line ${entry.line}` };
-  process.stderr.write(`Warning: ${entry} This command uses the default data directory.\n`);
+export async function findShopSettings(
+  statedData: string | undefined,
+): Promise<ShopSettingsFile | undefined> {
+  const meant = statedData && outerDataDirectory(resolve(statedData));
+  const folders = [".", ...(meant ? [dirname(meant)] : [])];
+  for (const path of folders.map((folder) => join(folder, folderSettingsFile)).filter(existsSync)) {
+    const entry = await (await import("./settings-files.ts")).readDataSetting(path);
+    if (typeof entry === "string")
+      throw usageFailure(
+        entry,
+        "Repair the file. Until then, a running market can be reached with --data DIR.",
+      );
+    const named = outerDataDirectory(resolve(dirname(path), entry?.value ?? data.default));
+    if (!meant || realPath(named) === realPath(meant)) return { path, data: entry };
+  }
   return undefined;
 }
 
@@ -51,33 +53,17 @@ export const settingNamed = (
   name: string,
 ): EffectiveSetting | undefined => settings.find((setting) => setting.name === name);
 
-/** Returns the folder's settings file if it describes the command's market, although `--config` does not name it. */
-export function unnamedSettingsFile(settings: readonly EffectiveSetting[]): string | undefined {
-  const source = settingNamed(settings, "data")?.source;
-  const isBare = (source === "file" || source === "default") && !settingNamed(settings, "config")?.value;
-  return isBare && existsSync(folderSettingsFile) ? folderSettingsFile : undefined;
-}
+/** Whether the command has taken its market from the settings file of the working directory, without being told to. */
+export const usesFolderShop = (settings: readonly EffectiveSetting[]): boolean =>
+  ["data", "config"].every(
+    (name) => !["flag", "variable"].includes(`${settingNamed(settings, name)?.source}`),
+  ) && Boolean(settingNamed(settings, "config")?.value);
 
-/** Throws `CommandFailure` if a bare `up` would put a sample market into `directory`, where the folder's shop belongs. */
-export function refuseSampleInShop(
-  flags: FlagsOf<"up">,
-  settings: readonly EffectiveSetting[],
-  directory: string,
-): void {
-  const file = unnamedSettingsFile(settings);
-  const onlyJoins = flags.join !== undefined && flags["create-on"] === undefined;
-  if (file === undefined || flags.market !== undefined || onlyJoins || containsCluster(directory)) return;
-  throw usageFailure(
-    `${directory} has no market, and this start would create a sample market in the place of the shop that ${file} describes.`,
-    `To start the shop, run ${quoteCommand("up", `--config ${file}`)}. If it has lost its data, run ${quoteCommand("recover", `--config ${file}`)}.`,
-    "For a sample market, give --data another directory.",
-  );
-}
-
-/** Returns the settings file that describes the command's market, whether or not `--config` names it. */
+/** Returns the settings file that describes the command's market. */
 export function describingSettingsFile(settings: readonly EffectiveSetting[]): string | undefined {
+  if (usesFolderShop(settings)) return folderSettingsFile;
   const named = settingNamed(settings, "data")?.source === "file" && settingNamed(settings, "config")?.value;
-  return named ? String(named) : unnamedSettingsFile(settings);
+  return named ? String(named) : undefined;
 }
 
 /** Finds another market in the default directory, from which the folder's settings lead away. */
@@ -86,7 +72,7 @@ export async function findOtherMarket(
 ): Promise<{ readonly warning: string; readonly isRunning: boolean } | undefined> {
   const usual = resolve(data.default);
   const { source, value } = settingNamed(settings, "data") ?? {};
-  if (source !== "file" || !unnamedSettingsFile(settings) || !containsCluster(usual)) return undefined;
+  if (source !== "file" || !usesFolderShop(settings) || !containsCluster(usual)) return undefined;
   const named = String(value);
   if (existsSync(named) && realpathSync(outerDataDirectory(named)) === realpathSync(usual)) return undefined;
   const isRunning = await askStatus(followSuccessors(usual).directory).then(Boolean, () => false);

@@ -1,7 +1,7 @@
 /**
  * Resolves the values of a subcommand's flags. The flags of `up` are called settings. Each setting is taken from the
  * command line, or else from its environment variable, or else from the `--config` file. All three sources give text,
- * which the flag's `parse` function validates. Without `--config`, `data` may come from the folder's settings file.
+ * which the flag's `parse` function validates. Without `--config`, the shop's own settings file is used.
  */
 import { dirname, resolve } from "node:path";
 import { present } from "../../lib/assert.ts";
@@ -17,7 +17,7 @@ import {
 import { isSingleUse } from "../../lib/files/single-use.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
-import { meansFolderShop, readDataOfFolder } from "./folder-settings.ts";
+import { findShopSettings, mayMeanShop } from "./folder-settings.ts";
 import type { Environment } from "./invocation.ts";
 import { acceptedFlags, type ParsedSubcommand, subcommandSpec } from "./parse.ts";
 
@@ -152,16 +152,31 @@ async function collectRawSettings(
     }
   };
   fill([...names, "config"], (name) => readSettingFromEnvironment(name, environment));
-  const file = given.get("config");
-  // The settings file is read only if a setting is still missing, so that `down --data DIR` works even if the file is
+  // A settings file is read only if a setting is still missing, so that `down --data DIR` works even if the file is
   // invalid.
-  if (file !== undefined && names.some((name) => !given.has(name))) {
+  const isMissing = (): boolean => names.some((name) => !given.has(name));
+  const shop =
+    isMissing() && !given.has("config") && mayMeanShop(run)
+      ? await findShopSettings(given.get("data")?.texts[0])
+      : undefined;
+  if (shop !== undefined) {
+    const origin = resolve(shop.path);
+    given.set("config", { texts: [shop.path], source: "file", origin });
+    fill(
+      ["data"],
+      () =>
+        shop.data && {
+          texts: [shop.data.value],
+          source: "file",
+          origin: `${origin}, line ${shop.data.line}`,
+        },
+    );
+  }
+  const file = given.get("config");
+  // Commands that need only a shop's `data`, such as `down`, must work while its file has a mistake elsewhere.
+  if (file !== undefined && (shop === undefined ? isMissing() : names.length > 1)) {
     const entries = await readSettingsFromFile(file);
     fill(names, (name) => entries.get(name));
-  }
-  if (file === undefined && names.includes("data") && !given.has("data") && meansFolderShop(run)) {
-    const data = await readDataOfFolder(".", subcommand);
-    if (data !== undefined) given.set("data", { texts: [data.value], source: "file", origin: data.origin });
   }
   reconcileLogAndJoin(given, acceptedFlags(subcommand));
   return given;

@@ -58,5 +58,5 @@ test("an edited file gives advice to restart only if the change was validated", 
 
   write({ data: "new" });
   writeSupervisorFile(data, { ...running, settings: settings.filter(({ name }) => name !== "config") });
-  assert.equal((await examineNextStart(data)).kind, "refused", "a start without --config");
+  assert.equal((await examineNextStart(data)).kind, "other-data", "a start without --config");
 });

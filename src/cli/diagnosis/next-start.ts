@@ -16,7 +16,7 @@ import {
 } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import type { Problem } from "../../ui/model/problems.ts";
-import { folderSettingsFile, readDataOfFolder, settingNamed } from "../arguments/folder-settings.ts";
+import { folderSettingsFile, settingNamed } from "../arguments/folder-settings.ts";
 import { acceptedFlags } from "../arguments/parse.ts";
 import { resolveFlags } from "../arguments/settings.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
@@ -48,19 +48,18 @@ const isPerStart = (path: unknown): boolean =>
 /** Resolves the settings with the running market's flags, variables and files. Throws `CommandFailure`. */
 async function resolveAgain(running: Settings) {
   const [given, secretFiles] = [new Map<string, string[]>(), {} as NodeJS.ProcessEnv];
-  const hasConfig = Boolean(settingNamed(running, "config")?.value);
   for (const { name, value, source, origin } of running) {
     const isStated = source === "flag" || source === "variable";
-    // A start without --data and --config has run in the data directory's parent, and consults the settings file there.
-    if (name === "data" && !isStated && !hasConfig) {
-      const folder = dirname(`${value}`);
-      if (existsSync(join(folder, folderSettingsFile))) await readDataOfFolder(folder, "up");
-      given.set(name, [`${value}`]);
-    }
     if (isStated && name in acceptedFlags("up")) given.set(name, [value].flat().map(String));
     if (source === "file" && secretVariables.includes(name) && !isPerStart(origin))
       secretFiles[`${name}_FILE`] = origin;
   }
+  const [data, config] = ["data", "config"].map((name) => settingNamed(running, name)?.value);
+  // A start without --data and --config has run in the data directory's parent, and looks for a settings file there.
+  const folderFile = join(dirname(`${data}`), folderSettingsFile);
+  if (config) given.set("config", [`${config}`]);
+  else if (!given.has("data") && existsSync(folderFile)) given.set("config", [folderFile]);
+  else given.set("data", [`${data}`]);
   const next = await resolveFlags({ kind: "run", subcommand: "up", given, operands: [] }, secretFiles);
   const course = await applyCourseFlags(next.flags as FlagsOf<"up">, next.settings);
   return applyStandaloneFlags(course.flags, course.settings);
@@ -92,14 +91,16 @@ export async function examineNextStart(data: string): Promise<NextStart> {
       kind: "unchecked",
       reason: "An older version has started the market, and has not recorded its settings.",
     };
-  const config = `${settingNamed(running, "config")?.value}`;
-  if (isPerStart(config))
-    return { kind: "unchecked", reason: `Only the market itself could read ${config}.` };
+  const usedConfig = settingNamed(running, "config")?.value;
+  if (isPerStart(usedConfig))
+    return { kind: "unchecked", reason: `Only the market itself could read ${usedConfig}.` };
   try {
     const { flags, settings } = await resolveAgain(running);
+    const config = `${settingNamed(settings, "config")?.value}`;
     const names = settings.flatMap(({ name, value, source }) => {
       const before = settingNamed(running, name);
-      const isInFile = [source, before?.source].includes("file") && !secretVariables.includes(name);
+      const isInFile =
+        [source, before?.source].includes("file") && ![...secretVariables, "config"].includes(name);
       return isInFile && `${value}` !== `${before?.value}` ? name : [];
     });
     const current = resolve(data);

@@ -4,9 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { shopDefaults } from "../../market/definition/definition.ts";
 import { marketDefinition } from "../../market/definition/definition-codec.ts";
 import { isDefinitionOf, parseDefinition } from "../../market/definition/definition-file.ts";
-import { requireNoShop, unusedSettingsWarning, writeShop } from "./shop-files.ts";
+import { requireNoShop, writeShop } from "./shop-files.ts";
 import { collectShopChoices } from "./shop-questions.ts";
 
 const noFlags = { name: undefined, currency: undefined, shipping: undefined, "card-refunds": undefined };
@@ -45,7 +46,7 @@ test("without a terminal, `init` requires --currency, and refuses an invalid cur
   await assert.rejects(collectShopChoices({ ...noFlags, name: " " }, "shop"), /--name " " is empty/);
 });
 
-test("items added to the market.json that `init` wrote inherit its `itemDefaults`, unless they override them", (t) => {
+test("items added to the market.json that `init` wrote get a shop's defaults, unless they override them", (t) => {
   const directory = createTempDirectory(t);
   writeShop(directory, shopChoices);
   const items = [
@@ -57,7 +58,7 @@ test("items added to the market.json that `init` wrote inherit its `itemDefaults
     items,
     locations: [{ name: "north" }],
   };
-  const parsed = parseDefinition(file);
+  const parsed = parseDefinition(file, shopDefaults);
   assert.ok(parsed.ok);
   const { definition } = parsed;
   assert.deepEqual(
@@ -80,12 +81,4 @@ test("`init` overwrites no file, and leaves no partial shop after a failure", (t
   assert.throws(() => writeShop(directory, shopChoices), /cannot be written/);
   assert.deepEqual(readdirSync(directory).sort(), ["bazaar.json", "data"]);
   assert.equal(readFileSync(join(directory, "bazaar.json"), "utf8"), "mine");
-});
-
-test("starting a shop from `init` without --config warns that its settings are unused, while other data directories get no warning", (t) => {
-  const directory = createTempDirectory(t);
-  assert.equal(unusedSettingsWarning(join(directory, "data")), undefined);
-  writeShop(directory, shopChoices);
-  assert.match(unusedSettingsWarning(join(directory, "data")) ?? "", /--config/);
-  assert.equal(unusedSettingsWarning(join(directory, "rehearsal")), undefined);
 });

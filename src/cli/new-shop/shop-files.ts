@@ -1,16 +1,12 @@
-/**
- * Writes the files of a new shop for `init`. The generated settings choose the safe option wherever the default of `up`
- * is less safe.
- */
+/** Writes the files of a new shop for `init`. They state only names, paths and the operator's answers. */
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { join } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
-import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { systemErrorCode } from "../../lib/failure.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
-import { folderSettingsFile, settingNamed } from "../arguments/folder-settings.ts";
+import { folderSettingsFile } from "../arguments/folder-settings.ts";
 import type { ShopChoices } from "./shop-questions.ts";
 
 export const shopPaths = {
@@ -20,21 +16,11 @@ export const shopPaths = {
   archive: "archive",
 } as const;
 
-export const saleUnitsPerBuyer = 2;
-
 const settingsFileText = ({ cardRefunds }: ShopChoices): string => `{
   // Each key is a flag of "bazaar up". Relative paths start at this file's directory.
   "data": "${shopPaths.data}",
   // The first start creates the market from this file. Do not edit it afterwards.
   "market": "${shopPaths.market}",
-  // Orders need a key. If access was set to open, each start sets it back to shop. Private access is kept.
-  "min-access": "shop",
-  // An import asks before it adds a row that looks like an item with a corrected title.
-  "import-similar": "ask",
-  // An import asks before it adds a location that may be an existing one under another name.
-  "import-locations": "ask",
-  // An import asks before a count leaves more units than it counted.
-  "import-surplus": "ask",
   // Who makes card refunds: "staff" or "program". Change it before you start a payout program.
   ${cardRefunds ? "" : "// "}"card-refunds": "${cardRefunds ?? "staff"}",
   // A continuous backup. Before a real sale, name a directory on another disk, or s3://BUCKET/PATH.
@@ -53,8 +39,8 @@ export const secretPatterns: readonly string[] = [
 const gitignoreText = `# These contain the market's secret and its customers' data.\n${secretPatterns.join("\n")}\n`;
 
 function marketFileText({ name, currency, ships }: ShopChoices): string {
-  const itemDefaults = { requiresShipping: ships, coversBundles: true, saleUnitsPerBuyer };
-  const market = { name, resource: "items", currency, hideSalesFigures: true, itemDefaults, items: [] };
+  const downloads = !ships && { itemDefaults: { requiresShipping: false } };
+  const market = { name, resource: "items", currency, ...downloads, items: [] };
   return `${JSON.stringify(market, undefined, 2)}\n`;
 }
 
@@ -99,21 +85,4 @@ export function writeShop(directory: string, choices: ShopChoices): { readonly k
     );
   }
   return { keptGitignore };
-}
-
-/** Returns the settings file of the shop that `init` prepared around `data`, if a command with these `settings` ignores it. */
-export function unusedSettingsFile(data: string, settings: readonly EffectiveSetting[]): string | undefined {
-  const path = join(dirname(data), shopPaths.settings);
-  const isShop = basename(data) === shopPaths.data && existsSync(path);
-  return isShop && !settingNamed(settings, "config")?.value ? path : undefined;
-}
-
-/** Returns a warning about the `unusedSettingsFile`, for the subcommands that take the settings of `up`. */
-export function unusedSettingsWarning(
-  data: string,
-  settings: readonly EffectiveSetting[] = [],
-): string | undefined {
-  const path = unusedSettingsFile(data, settings);
-  if (path === undefined) return undefined;
-  return `This command ignores the shop's settings file. To use its settings, such as its archive, add --config ${quoteForShell(path)}.`;
 }

@@ -1,7 +1,6 @@
 /** Prints the progress of `up`: the market's layout, warnings, and its addresses once it is ready. */
 
 import { dialects } from "../../api/dialects/all.ts";
-import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import type { ServiceAddress } from "../../lib/net/address.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
@@ -10,12 +9,10 @@ import { servedConnectionsMax } from "../../processes/frontend/connections/clien
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
 import { openFilesMax } from "../../processes/supervisor/children/open-files.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
-import { outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
 import type { RunningSystem } from "../../processes/supervisor/system.ts";
 import { courseServers, describeExternalTier } from "../../protocol/course.ts";
 import { ignoresAuthorityVariable } from "../../replication/external/port/engine-url.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import { courseWarnings, publishedSystemHints } from "./course-flags.ts";
 import { describeAccess, missingItemsWarning, unprotectedSellsWarning } from "./up-options.ts";
 import type { UpOutput } from "./up-output.ts";
@@ -99,7 +96,6 @@ export function startWarnings(
   { file: { market, host }, tokenFile }: RunningSystem["cluster"],
   directory: string,
   flags: FlagsOf<"up">,
-  settings: readonly EffectiveSetting[],
 ) {
   const name = flags["host-name"];
   const { url } = flags.join ?? flags.log;
@@ -107,7 +103,6 @@ export function startWarnings(
   return [
     flags.dialect && missingItemsWarning(flags.dialect, market),
     problem && `Warning for the data directory: ${problem} (see docs/operations.md).`,
-    unusedSettingsWarning(outerDataDirectory(directory), settings),
     url !== undefined && ignoresAuthorityVariable(url)
       ? "PGSSLROOTCERT is ignored, so this host may accept a server that psql refuses. Add sslrootcert=FILE to the address (docs/configuration.md)."
       : undefined,

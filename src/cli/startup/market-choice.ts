@@ -11,7 +11,7 @@ import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { moduleUrl } from "../../lib/module-url.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
-import type { MarketDefinition } from "../../market/definition/definition.ts";
+import type { MarketDefaults, MarketDefinition } from "../../market/definition/definition.ts";
 import { parseDefinition } from "../../market/definition/definition-file.ts";
 import { problemsMax } from "../../market/definition/definition-validation.ts";
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
@@ -83,12 +83,17 @@ async function matchesStoredMarketInThread(stored: StoredMarket, path: string): 
   return matches === true;
 }
 
-function parseMarketFile(choice: string, bytes: Uint8Array, json: JsonFileModule): MarketDefinition {
+function parseMarketFile(
+  choice: string,
+  bytes: Uint8Array,
+  defaults: MarketDefaults,
+  json: JsonFileModule,
+): MarketDefinition {
   const saved = json.decodeTextFile(bytes);
   if (!saved.ok) throw usageFailure(`${choice} ${saved.problem}`);
   const read = json.parseJsonText(saved.text);
   if (!read.ok) throw usageFailure(`${choice} is not JSON: ${read.problem}.`);
-  const parsed = parseDefinition(read.value);
+  const parsed = parseDefinition(read.value, defaults);
   if (parsed.ok && read.repeated.length === 0) return parsed.definition;
   const problems = [
     ...read.repeated.map((path) => `${path} appears twice; remove one of them`),
@@ -105,9 +110,13 @@ function parseMarketFile(choice: string, bytes: Uint8Array, json: JsonFileModule
 /**
  * Returns the market definition that `--market` names: a built-in market or a file. If the market in `directory` was
  * created from the same file, the file is accepted even if validation has become stricter since. For an invalid file,
- * throws `CommandFailure` that lists the problems with their JSON paths.
+ * throws `CommandFailure` that lists the problems with their JSON paths. `defaults` apply only to a new market.
  */
-export async function chooseMarket(choice: string, directory?: string): Promise<MarketDefinition> {
+export async function chooseMarket(
+  choice: string,
+  directory?: string,
+  defaults: MarketDefaults = {},
+): Promise<MarketDefinition> {
   const builtin = builtinMarkets.get(choice);
   if (builtin !== undefined) return builtin;
   // A damaged cluster.json is ignored here. A later step of `up` reports it.
@@ -122,5 +131,10 @@ export async function chooseMarket(choice: string, directory?: string): Promise<
     (await import("./market-comparison.ts")).matchesStoredMarket(stored, bytes)
   )
     return stored.market;
-  return parseMarketFile(choice, bytes, await import("../arguments/json-file.ts"));
+  return parseMarketFile(
+    choice,
+    bytes,
+    stored?.market ?? defaults,
+    await import("../arguments/json-file.ts"),
+  );
 }

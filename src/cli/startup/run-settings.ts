@@ -1,13 +1,15 @@
 /** Validates the flags of `up` as a whole, for `up` itself and for the subcommands that predict a start. */
-import { resolve } from "node:path";
+
 import { featureSettings } from "../../app/operation.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { RunSettings } from "../../processes/supervisor/children/layout.ts";
+import { readAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
 import { requiresToken } from "../../processes/supervisor/data-directory/access-token.ts";
 import { readCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { archiveConfigFromFlags } from "./archive-flags.ts";
-import { chooseMarket } from "./market-choice.ts";
+import { requestedMarket, requireChosenAccess } from "./own-market.ts";
 import { asksForTraces } from "./trace-variables.ts";
 import {
   openCertificateFiles,
@@ -32,7 +34,6 @@ export function runSettingsFromFlags(flags: FlagsOf<"up">): RunSettings {
     throw usageFailure(
       "--access-log-customers adds a field to the access log, which is off; add --access-log.",
     );
-  requireTokenFlags(flags, requiresToken(resolve(flags.data), flags.host, flags["no-token"]));
   return {
     frontends,
     catalogs,
@@ -53,14 +54,27 @@ export function runSettingsFromFlags(flags: FlagsOf<"up">): RunSettings {
   };
 }
 
+/** Throws `CommandFailure` if the flags leave the market less protected than they suggest. `market` is that of `--market`. */
+export function requireAccessFlags(
+  flags: FlagsOf<"up">,
+  directory: string,
+  market: MarketDefinition | undefined,
+): void {
+  const hasToken = requiresToken(directory, flags.host, flags["no-token"]);
+  requireTokenFlags(flags, hasToken, readAccessFile(directory) ?? market?.access);
+  requireChosenAccess(flags, directory);
+}
+
 /** Validates the flags as `up` would, except for the checks that must open a port or connect to etcd or PostgreSQL. */
 export async function validateUpFlags(flags: FlagsOf<"up">, directory: string): Promise<void> {
   runSettingsFromFlags(flags);
+  const market = await requestedMarket(flags, directory);
+  requireAccessFlags(flags, directory, market);
   (await openCertificateFiles(flags))?.close();
   readCluster(directory, {
     isStandalone: flags.standalone,
     engine: (flags.join ?? flags.log).engine,
     ...(flags.orders !== undefined && { orders: Number(flags.orders) }),
-    ...(flags.market !== undefined && { market: await chooseMarket(flags.market, directory) }),
+    ...(market !== undefined && { market }),
   });
 }

@@ -3,13 +3,11 @@
  * browsers and clients can work with them.
  */
 
-import { join } from "node:path";
 import { dialects } from "../../api/dialects/all.ts";
 import { featureSettings } from "../../app/operation.ts";
 import { present } from "../../lib/assert.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteForMessage } from "../../lib/command-line/flags.ts";
-import { readTextFile } from "../../lib/files/text-file.ts";
 import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
 import { hasStockFields, type MarketDefinition } from "../../market/definition/definition.ts";
 import type { Tokens } from "../../processes/supervisor/data-directory/access-token.ts";
@@ -94,13 +92,14 @@ export function describeAccess(
 
 /**
  * Throws `CommandFailure` if `--no-token` is combined with BAZAAR_TOKEN. Also throws if `--guard-sells` is given, but
- * the market has neither a token nor API keys with which to protect sell orders.
+ * the market has neither a token nor API keys with which to protect sell orders. `stored` is its kind of access.
  */
 export function requireTokenFlags(
-  flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & {
+  flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells"> & {
     readonly [Name in "access" | "min-access"]?: string | undefined;
   },
   hasToken: boolean,
+  stored?: string,
 ): void {
   if (flags["no-token"] && process.env.BAZAAR_TOKEN)
     throw usageFailure(
@@ -108,7 +107,6 @@ export function requireTokenFlags(
       "Unset the variable, or leave --no-token out.",
     );
   if (!flags["guard-sells"] || hasToken) return;
-  const stored = readTextFile(join(flags.data, "access"))?.trim();
   const kinds = flags.access === undefined ? [flags["min-access"], stored] : [flags.access];
   if (kinds.some((kind = "open") => kind !== "open")) return;
   throw usageFailure(

@@ -4,10 +4,11 @@
  */
 
 import type { accessSubcommands } from "../../features/access/operation.ts";
-import { type AccessKind, type AccessRow, accessKinds } from "../../features/access/tables.ts";
+import type { AccessRow } from "../../features/access/tables.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
+import { type AccessKind, accessKinds } from "../../market/definition/definition.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
 
 const accessDescriptions: Readonly<Record<AccessKind, string>> = {

@@ -7,18 +7,15 @@ import { join, resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { type EffectiveSetting, secretPlaceholder } from "../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
-import { readTextFile } from "../../lib/files/text-file.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { readAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
 import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
-import { outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
-import { readDataOfFolder, unnamedSettingsFile } from "../arguments/folder-settings.ts";
 import { subcommandSpec } from "../arguments/parse.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { validateUpFlags } from "../startup/run-settings.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
@@ -72,7 +69,7 @@ function withStoredValues(
     orders: { value: `${replicasOf(file).length}`, wins: true },
     "host-name": { value: file.host?.name, wins: true },
     access: {
-      value: running?.access ?? readTextFile(join(directory, "access"))?.trim(),
+      value: running?.access ?? readAccessFile(directory),
       wins: running?.access !== undefined,
     },
     BAZAAR_TOKEN: { value: hasToken ? secretPlaceholder : undefined },
@@ -136,10 +133,6 @@ export async function run(
       : `${heading}\n\n${formatSettingsTable(settings)}`,
   );
   if (running !== undefined) return exitCodes.ok;
-  const unused = unusedSettingsWarning(outerDataDirectory(directory), own);
-  if (unused !== undefined) process.stderr.write(`Warning: ${unused}\n`);
-  // `up` refuses a folder's settings file that names other data, unless --config names the file.
-  if (unnamedSettingsFile(own) !== undefined) await readDataOfFolder(".", "up");
   await validateUpFlags(flags, directory);
   return exitCodes.ok;
 }

@@ -11,7 +11,6 @@ import { promisify } from "node:util";
 import type { components } from "../../client/api.generated.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import {
   askStatus,
@@ -25,7 +24,6 @@ import {
 } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import { outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
-import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { type DoctorFacts, type DoctorReport, diagnose } from "../diagnosis/doctor-checks.ts";
@@ -33,7 +31,7 @@ import { examineNextStart } from "../diagnosis/next-start.ts";
 import { listSetAsideData } from "../diagnosis/set-aside-data.ts";
 import { failedMarketAdvice } from "../diagnosis/stopped-market.ts";
 import { offerLagSeconds } from "../diagnosis/webhook-checks.ts";
-import { shopPaths, unusedSettingsFile } from "../new-shop/shop-files.ts";
+import { shopPaths } from "../new-shop/shop-files.ts";
 
 /** The timeout for API requests. It is needed because a paused front-end accepts the connection, but never answers. */
 const replyTimeoutMs = 10_000;
@@ -181,14 +179,6 @@ export function sameMarketNote(
   return `\nAdd --${flag.name} ${quoteForShell(`${flag.value}`)} to Bazaar's commands above when you run them on this host, so that they mean this market.\n`;
 }
 
-/** Findings may ask for flags that the shop's settings file already has, if the market was started without it. */
-function unusedSettingsNote(data: string): string {
-  const started = readSupervisorFile(data)?.settings;
-  const file = started && unusedSettingsFile(outerDataDirectory(resolve(data)), started);
-  if (file === undefined) return "";
-  return `\nThe market was started without the shop's settings, such as its archive. To use them, stop it, and run ${quoteCommand("up", `--config ${quoteForShell(file)}`)}.\n`;
-}
-
 export async function run(
   { data, json }: FlagsOf<"doctor">,
   _: readonly string[],
@@ -199,7 +189,7 @@ export async function run(
   process.stdout.write(
     json
       ? `${JSON.stringify(report, undefined, 2)}\n`
-      : reportText(report) + unusedSettingsNote(data) + sameMarketNote(report, settings),
+      : reportText(report) + sameMarketNote(report, settings),
   );
   if (!json) process.stdout.write(await failedMarketAdvice(data, facts.cluster, settings));
   if (report.findings.some(({ severity }) => severity !== "notice")) return exitCodes.verification;

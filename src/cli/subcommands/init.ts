@@ -5,14 +5,9 @@ import { createInterface } from "node:readline";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { commandToType } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { shopDefaults } from "../../market/definition/definition.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import {
-  requireNoShop,
-  saleUnitsPerBuyer,
-  secretPatterns,
-  shopPaths,
-  writeShop,
-} from "../new-shop/shop-files.ts";
+import { requireNoShop, secretPatterns, shopPaths, writeShop } from "../new-shop/shop-files.ts";
 import { collectShopChoices, type ShopChoices } from "../new-shop/shop-questions.ts";
 
 async function chooseInTerminal(flags: FlagsOf<"init">, defaultName: string): Promise<ShopChoices> {
@@ -51,7 +46,7 @@ export async function run(flags: FlagsOf<"init">, [directory = ""]: readonly str
     choices.cardRefunds === undefined &&
       `If your staff make card refunds, set "card-refunds" in ${shopPaths.settings}, so that the back office lists them.`,
     "An item's limits and sale dates also apply to its bundles.",
-    `In a sale with a queue, a buyer gets the items' limit, or else ${saleUnitsPerBuyer} units.`,
+    `In a sale with a queue, a buyer gets the items' limit, or else ${shopDefaults.itemDefaults.saleUnitsPerBuyer} units.`,
     `${path("archive")} gets a continuous backup. Before a real sale, choose another disk in ${shopPaths.settings}.`,
     keptGitignore &&
       `Add these patterns to your .gitignore, because their files will contain secrets: ${secretPatterns.join(" ")}`,

@@ -6,7 +6,6 @@ import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import { containsCluster } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { type ChosenName, recover, sayWithProgress } from "../../recovery/entrances/recover.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import { findCurrentData } from "../startup/find-current-data.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
 import { startContextOf } from "../startup/recovery-flags.ts";
@@ -22,8 +21,6 @@ export async function run(
   settings: readonly EffectiveSetting[],
 ): Promise<ExitCode> {
   const say = (line: string): boolean => process.stderr.write(`${line}\n`);
-  const warning = unusedSettingsWarning(flags.data, settings);
-  if (warning !== undefined) say(`Warning: ${warning}`);
   const start = startContextOf({ ...flags, data: await findCurrentData("recover", flags, say) });
   const [log, orders] = [flags.join ?? flags.log, flags.standalone ? "1" : flags.orders];
   const request = { ...flags, log, orders, chooseName: chooseName.bind(undefined, flags) };

@@ -19,9 +19,7 @@ import {
   deploymentOf,
   lostDatabaseAdvice,
 } from "../../recovery/entrances/decide-start.ts";
-import { refuseSampleInShop } from "../arguments/folder-settings.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
-import { unusedSettingsWarning } from "../new-shop/shop-files.ts";
 import {
   forcedStopExitCode,
   hasTerminal,
@@ -41,9 +39,9 @@ import {
 } from "../startup/announce-start.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { findCurrentData } from "../startup/find-current-data.ts";
-import { chooseMarket } from "../startup/market-choice.ts";
+import { requestedMarket, requireChosenAccess, storeChosenAccess } from "../startup/own-market.ts";
 import { startContextOf } from "../startup/recovery-flags.ts";
-import { runSettingsFromFlags } from "../startup/run-settings.ts";
+import { requireAccessFlags, runSettingsFromFlags } from "../startup/run-settings.ts";
 import { updateSampleMarker } from "../startup/sample-market.ts";
 import { applyStandaloneFlags } from "../startup/standalone-flags.ts";
 import { updateStandaloneMarker } from "../startup/standalone-marker.ts";
@@ -89,11 +87,11 @@ export async function run(
   const flags = { ...stated, data: await findCurrentData("up", stated, warn).catch(failStart) };
   const { engine } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
-  const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
+  const market = await requestedMarket(flags, directory);
   if (engine === "course" && market !== undefined) requireCourseSupportsMarket(market);
   const runSettings = runSettingsFromFlags(flags);
   try {
-    refuseSampleInShop(flags, settings, directory);
+    requireAccessFlags(flags, directory, market);
   } catch (error) {
     await failStart(error);
   }
@@ -125,12 +123,8 @@ export async function run(
     stop,
   );
   handleStopRequests(up, starting);
-  const system = await starting.catch((error: unknown) => {
-    // The refusal may ask for a flag that the shop's settings file already has.
-    const unused = unusedSettingsWarning(resolve(stated.data), settings);
-    if (unused !== undefined) warn(unused);
-    return failStart(error);
-  });
+  const system = await starting.catch(failStart);
+  storeChosenAccess(flags, directory, system.hasJoined);
   if (up.isNew) updateStandaloneMarker(directory, flags.standalone);
   system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () =>
@@ -184,6 +178,10 @@ async function buildSystemOptions(
       up.isReadingArchive = true;
       await decideStart(startContextOf(flags, name), cluster, warn, target);
       up.isReadingArchive = false;
+    },
+    checkRestored: () => {
+      requireChosenAccess(flags, directory);
+      return requestedMarket(flags, directory);
     },
     restores: flags["auto-restore"],
     ...fileWriters(engine, runSettings),
@@ -290,7 +288,7 @@ function announceStart(up: UpContext, system: RunningSystem): void {
   const { flags, settings, directory, runSettings, output, isNew, isStopping } = up;
   if (flags.log.engine !== "course") announceToken(system, output);
   announceLayout(system, directory, flags, output, isNew);
-  for (const warning of startWarnings(system.cluster, directory, flags, settings))
+  for (const warning of startWarnings(system.cluster, directory, flags))
     output.say("warn", "warning", warning);
   // Rights that the operator has stated, even as `false`, replace those of a sample.
   const hasStatedRights = settings.some(

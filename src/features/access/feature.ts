@@ -26,11 +26,12 @@ import {
 } from "../../market/core/command.ts";
 import type { Feature, RewindFork } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
+import { accessKinds } from "../../market/definition/definition.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { accessSince, correctionsSince, integritySince } from "../../market/versions.ts";
+import { accessSince, correctionsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { buyerHoldsTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
@@ -47,7 +48,6 @@ import {
 } from "./replies.ts";
 import {
   type AccessRow,
-  accessKinds,
   accessRow,
   accessSettingsOf,
   accessTable,
@@ -289,8 +289,13 @@ export const access = {
     state(market) {
       const { changed, kind, hideSalesFigures } = accessSettingsOf(market);
       const level = accessKinds.indexOf(kind);
-      if (hideSalesFigures) return { changed, level: level | figuresHiddenBit, rules: integritySince };
-      return { changed, level, rules: kind === "open" ? 1 : accessSince };
+      const rulesForKind = kind === "open" ? 1 : accessSince;
+      const rules = Math.max(
+        rulesForKind,
+        hideSalesFigures ? integritySince : 1,
+        market.definition?.access ? safeDefaultsSince : 1,
+      );
+      return { changed, level: hideSalesFigures ? level | figuresHiddenBit : level, rules };
     },
     refusal: unauthorized,
     changes: [keyAdded, keyChanged, accessChanged],

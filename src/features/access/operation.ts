@@ -5,7 +5,8 @@ import { choice, integer, quoteForMessage, texts } from "../../lib/command-line/
 import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 import { bad } from "../../lib/event.ts";
-import { accessKinds, accessLimitMax, scopes } from "./tables.ts";
+import { accessKinds } from "../../market/definition/definition.ts";
+import { accessLimitMax, scopes } from "./tables.ts";
 
 const limitFlag = (placeholder: string, help: string) =>
   integer(`${placeholder}|off`, [1, accessLimitMax], help);
@@ -60,14 +61,14 @@ export const accessSettings = {
     flag: "access",
     ...choice(
       accessKinds,
-      "what callers without a key may do: order (open), only see items (shop), or neither (private); the market stores this setting (default: as stored; open for a new market without --min-access)",
+      "what callers without a key may do: order (open), only see items (shop), or neither (private); the market stores this setting (default: as stored; for a new market, shop if it comes from a market file, and open for a sample or a dialect)",
     ),
   },
   minAccess: {
     flag: "min-access",
     ...choice(
       accessKinds,
-      "like --access, but never loosens access: with `shop`, a private market stays private. --access overrides this flag",
+      "like --access, but never loosens access: with `shop`, a private market stays private; a new market begins with this kind. --access overrides this flag",
     ),
   },
   trustedProxies: {

@@ -11,14 +11,12 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
+import { accessKinds, type MarketDefaults } from "../../market/definition/definition.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
-import { table } from "../../market/tables/table.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { rowsIn, table } from "../../market/tables/table.ts";
 import { commandPosition, hash, text } from "../../market/values/field-codecs.ts";
 import { accessSince } from "../../market/versions.ts";
-
-/** The kinds of access, from the most open to the strictest. */
-export const accessKinds = ["open", "shop", "private"] as const;
-export type AccessKind = (typeof accessKinds)[number];
 
 /**
  * The leader sends the access level to front-ends as a single number. This bit means that sales figures are hidden. The
@@ -93,9 +91,18 @@ export const accessTable = table({
   key: ["id"],
 });
 
+/** The access settings of a market with this definition, until a command changes them. */
+export const initialAccess = ({ access = "open", hideSalesFigures }: MarketDefaults = {}): AccessRow => ({
+  ...defaultAccess,
+  kind: access,
+  ...(hideSalesFigures && { hideSalesFigures }),
+});
+
 export const accessSettingsOf = (market: Market): AccessRow =>
-  rowsOf(market, accessTable).get(1) ??
-  (market.definition?.hideSalesFigures ? { ...defaultAccess, hideSalesFigures: true } : defaultAccess);
+  rowsOf(market, accessTable).get(1) ?? initialAccess(market.definition);
+
+export const accessSettingsIn = (state: MarketState): AccessRow =>
+  rowsIn(state, accessTable)[0] ?? initialAccess(state.definition);
 
 const keyScopes = list(choice(scopes), 1, scopes.length, "a number of scopes");
 

@@ -2,7 +2,9 @@
  * The built-in markets, which need no market file. Their items and prices come from the four published course systems,
  * so that those systems' clients work unchanged. `stocksMarket` has six additional items.
  */
+import { equalHash } from "../../lib/hash128.ts";
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
+import { definitionHash } from "./definition-codec.ts";
 
 function defineItem(name: string, priceMinor: number, quantity: number): ItemDefinition {
   return { name, priceMinor, quantity };
@@ -88,3 +90,9 @@ const booksMarket: MarketDefinition = {
 export const builtinMarkets: ReadonlyMap<string, MarketDefinition> = new Map(
   [stocksMarket, numberedStocksMarket, toysMarket, booksMarket].map((market) => [market.name, market]),
 );
+
+/** Whether a market was created from a built-in definition. A market file that only has the name of one does not count. */
+export function isBuiltinMarket(definition: MarketDefinition): boolean {
+  const builtin = builtinMarkets.get(definition.name);
+  return builtin !== undefined && equalHash(definitionHash(builtin), definitionHash(definition));
+}

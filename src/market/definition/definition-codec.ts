@@ -5,6 +5,7 @@ import type { Fields } from "../../lib/codec.ts";
 import {
   type Codec,
   checked,
+  choice,
   constant,
   extendedRecord,
   flag,
@@ -21,12 +22,14 @@ import { itemTerms } from "../items/item-terms.ts";
 import { itemName, price, text } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { decimalsMax } from "./currency.ts";
-import type {
-  ItemDefaults,
-  ItemDefinition,
-  LocationDefinition,
-  MarketDefinition,
-  Side,
+import {
+  accessKinds,
+  type ItemDefaults,
+  type ItemDefinition,
+  type LocationDefinition,
+  type MarketDefaults,
+  type MarketDefinition,
+  type Side,
 } from "./definition.ts";
 import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
 
@@ -99,7 +102,7 @@ const definitionWithoutLocations = record("a definition", {
   maxPerOrder: optional(32, varint()),
   itemCount: optional(128, varint()),
   items: itemListCodec(uncheckedItemCodec),
-} satisfies Fields<Omit<MarketDefinition, "locations" | "itemDefaults" | "hideSalesFigures">>);
+} satisfies Fields<Omit<MarketDefinition, "locations" | keyof MarketDefaults>>);
 
 const locations = perLocationListCodec(record("a location", locationFields));
 
@@ -139,6 +142,7 @@ export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinitio
   extendedRecord(definitionWithLocations, 2, {
     itemDefaults: optional(1, record("the defaults for new items", itemDefaultsFields)),
     hideSalesFigures: optional(2, constant(true)),
+    access: optional(4, choice(accessKinds)),
   }),
   (definition) => describeFirstProblem(validateDefinition(definition)),
 );

@@ -8,7 +8,14 @@ import { editableProductTermNames, termNames } from "../items/term-declarations.
 import type { Mutable } from "../tables/rows.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { type CurrencySettings, currencySettingsFor, marketDecimals, toMinor } from "./currency.ts";
-import type { ItemDefaults, ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
+import type {
+  ItemDefaults,
+  ItemDefinition,
+  MarketDefaults,
+  MarketDefinition,
+  RestockRule,
+  Side,
+} from "./definition.ts";
 import { definitionHash } from "./definition-codec.ts";
 import { cleanText, FieldReader, numberInText, readTerms } from "./definition-fields.ts";
 import { StockReader, stockFields } from "./definition-file-stock.ts";
@@ -25,9 +32,9 @@ export type ParsedDefinition =
   | { readonly ok: false; readonly problems: readonly DefinitionProblem[] };
 
 /** Parses and validates the definition of a new market. `value` is the market file, parsed as JSON. */
-export function parseDefinition(value: unknown): ParsedDefinition {
+export function parseDefinition(value: unknown, defaults: MarketDefaults = {}): ParsedDefinition {
   const problems: DefinitionProblem[] = [];
-  const definition = readMarket(value, currencySettingsFor, problems);
+  const definition = readMarket(value, currencySettingsFor, defaults, problems);
   // Validate only if `readMarket` found no problems. It replaces values of a wrong type with placeholders, which
   // validation would report as further problems.
   if (problems.length === 0)
@@ -36,9 +43,9 @@ export function parseDefinition(value: unknown): ParsedDefinition {
 }
 
 /**
- * Whether `market` was created from the market file `value` (parsed JSON). The comparison tolerates what earlier
- * releases did: texts stored without normalisation, and unknown currencies. If `market` holds only the first items of a
- * large definition, pass the hash of the whole definition as `hash`.
+ * Whether `market` was created from the market file `value` (parsed JSON). Stored markets may have texts that are not
+ * normalised, unknown currencies, and other defaults than a new market, so none of these counts as a difference. If
+ * `market` holds only the first items of a large definition, pass the hash of the whole definition as `hash`.
  */
 export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: Hash128): boolean {
   const problems: DefinitionProblem[] = [];
@@ -47,7 +54,7 @@ export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: 
     currency,
     ...(decimals !== undefined && { decimals }),
   });
-  const definition = readMarket(value, money, problems);
+  const definition = readMarket(value, money, market, problems);
   return (
     problems.length === 0 &&
     equalHash(definitionHash(definition), hash ?? definitionHash(cleanedDefinition(market)))
@@ -82,12 +89,15 @@ const marketFields = [
 function readMarket(
   value: unknown,
   moneyOf: (currency: string) => CurrencySettings,
+  defaults: MarketDefaults,
   problems: DefinitionProblem[],
 ): MarketDefinition {
   const fields = new FieldReader(value, "", marketFields, problems);
   const money = moneyOf(fields.has("currency") ? fields.text("currency") : "USD");
   const stock = new StockReader(fields);
-  const itemDefaults = fields.has("itemDefaults") ? readDefaults(fields) : undefined;
+  const itemDefaults = fields.has("itemDefaults")
+    ? readItemDefaults(fields, defaults.itemDefaults)
+    : defaults.itemDefaults;
   const definition: Mutable<MarketDefinition> = {
     name: fields.text("name"),
     resource: fields.text("resource"),
@@ -95,7 +105,8 @@ function readMarket(
     sides: readSides(fields),
     items: readItems(fields, (item) => readItem(item, money, stock, itemDefaults), problems),
     ...(itemDefaults && { itemDefaults }),
-    ...(fields.flag("hideSalesFigures") && { hideSalesFigures: true }),
+    ...(fields.flag("hideSalesFigures", defaults.hideSalesFigures) && { hideSalesFigures: true }),
+    ...(defaults.access && { access: defaults.access }),
   };
   stock.reportUnusedProducts();
   if (stock.locations.length > 0) definition.locations = stock.locations;
@@ -105,13 +116,16 @@ function readMarket(
   return definition;
 }
 
-function readDefaults(market: FieldReader): ItemDefaults {
+function readItemDefaults(market: FieldReader, defaults: ItemDefaults | undefined): ItemDefaults {
   const known = ["requiresShipping", "coversBundles", "saleUnitsPerBuyer"];
   const fields = market.child("itemDefaults", market.get("itemDefaults"), known);
+  const units = fields.has("saleUnitsPerBuyer")
+    ? fields.number("saleUnitsPerBuyer")
+    : defaults?.saleUnitsPerBuyer;
   return {
-    requiresShipping: fields.flag("requiresShipping"),
-    ...(fields.flag("coversBundles") && { coversBundles: true }),
-    ...(fields.has("saleUnitsPerBuyer") && { saleUnitsPerBuyer: fields.number("saleUnitsPerBuyer") }),
+    requiresShipping: fields.flag("requiresShipping", defaults?.requiresShipping),
+    ...(fields.flag("coversBundles", defaults?.coversBundles) && { coversBundles: true }),
+    ...(units !== undefined && { saleUnitsPerBuyer: units }),
   };
 }
 

@@ -72,6 +72,10 @@ export interface ItemDefaults {
   readonly saleUnitsPerBuyer?: number;
 }
 
+/** The kinds of access, from the most open to the strictest. */
+export const accessKinds = ["open", "shop", "private"] as const;
+export type AccessKind = (typeof accessKinds)[number];
+
 export interface MarketDefinition {
   /** The market's name: `stocks`, `toys`, `books`, or one that the operator chose. */
   readonly name: string;
@@ -92,10 +96,19 @@ export interface MarketDefinition {
   readonly maxQuantity?: number;
   /** The maximum number of units of one item in one order. */
   readonly maxPerOrder?: number;
-  /**
-   * `itemDefaults` and `hideSalesFigures` are only initial values, which commands can change later. Both need rules
-   * version 10.
-   */
+  /** This field and the two below are only initial values, which commands can change later. */
   readonly itemDefaults?: ItemDefaults;
   readonly hideSalesFigures?: true;
+  /** A market without this field begins open. Market files cannot set it. */
+  readonly access?: AccessKind;
 }
+
+/** The values of a definition that its market file need not state. */
+export type MarketDefaults = Pick<MarketDefinition, "itemDefaults" | "hideSalesFigures" | "access">;
+
+/** The defaults of every new market of one's own. */
+export const shopDefaults = {
+  access: "shop",
+  hideSalesFigures: true,
+  itemDefaults: { requiresShipping: true, coversBundles: true, saleUnitsPerBuyer: 2 },
+} as const satisfies MarketDefaults;

@@ -80,6 +80,11 @@ export interface SystemOptions extends LayoutOptions, FileWriters {
    */
   readonly decide: (name: string, host: HostIdentity | undefined, cluster?: OpenedCluster) => Promise<void>;
   /**
+   * Called if `decide` has restored the market. Throws if the flags do not suit it, and returns `requested.market` with
+   * the restored market's defaults instead of a new one's.
+   */
+  readonly checkRestored: () => Promise<MarketDefinition | undefined>;
+  /**
    * Whether `decide` can redo an interrupted restore. If not, the market refuses to start in a
    * data directory that has one.
    */
@@ -104,6 +109,8 @@ export interface RunningSystem {
   readonly supervisor: Supervisor;
   readonly cluster: ConfiguredCluster;
   readonly layout: Layout;
+  /** Whether this host had no data, and has joined the market of other hosts. */
+  readonly hasJoined: boolean;
   /** Stops all processes, front-ends first. It may be called more than once. */
   stop(): Promise<void>;
   /** Call this after `stop`: closes the control socket and unlocks the directory. */
@@ -223,7 +230,8 @@ async function planCluster(options: SystemOptions): Promise<ClusterPlan> {
   if (found === undefined && (firstStart?.shared === undefined || firstStart.resumesCreation)) {
     if (requested.market === undefined) refuseInterruptedCreation(directory, defaultMarket);
     await options.decide((requested.market ?? defaultMarket).name, firstStart?.host);
-    found = readCluster(directory, { ...requested, engine });
+    const market = containsCluster(directory) ? await options.checkRestored() : undefined;
+    found = readCluster(directory, { ...requested, engine, ...(market && { market }) });
   }
   if (firstStart?.resumesCreation) requireSameItems(firstStart.shared, requested.market);
   const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
@@ -282,7 +290,16 @@ async function launchMarket(startup: StartupContext, down: () => Promise<void>):
 
   supervisor.configure(buildProcessConfigs(options, layout, cluster, resources.group?.orders));
   if (options.engine !== "course") resumeReplicaChanges(startup, supervisor, cluster);
-  return { url, supervisor, cluster, layout, stop: () => resources.stop(), close: () => resources.close() };
+  const hasJoined = startup.plan.firstStart?.shared !== undefined;
+  return {
+    url,
+    supervisor,
+    cluster,
+    layout,
+    hasJoined,
+    stop: () => resources.stop(),
+    close: () => resources.close(),
+  };
 }
 
 /**

@@ -1,8 +1,10 @@
 /** The step that every restore shares: creates a new market's data directory from an opened source. */
 import { restoreMarket as marketFromState } from "../../app/schema.ts";
+import { accessSettingsIn } from "../../features/access/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import { marketState } from "../../market/state/market.ts";
 import { rowsIn } from "../../market/tables/table.ts";
+import { writeAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
 import { storeTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
 import type { Engine, HostIdentity } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import {
@@ -59,6 +61,9 @@ export async function restoreInto(
     if (!isStaging) printLosses(restoration, mayReuseNumbers, say);
     const warning = openAccessWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);
+    // A start decides by this file whether it must ask for the access. `runs` shows that a start has had `--access`.
+    const { kind, runs } = accessSettingsIn(state);
+    if (kind !== "open" || runs.length > 0) writeAccessFile(directory, kind);
     return {
       market: state.definition,
       restorations: [...origin.restorations, restoration],

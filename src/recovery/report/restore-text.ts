@@ -1,6 +1,6 @@
 /** Reports the result of a restore: what the restored state has, what was lost, and what that means for clients. */
 
-import { accessTable, apiKeysTable, defaultAccess } from "../../features/access/tables.ts";
+import { accessSettingsIn, apiKeysTable } from "../../features/access/tables.ts";
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { position } from "../../lib/units.ts";
@@ -13,7 +13,7 @@ import type { RestorePlan } from "../plan/restore-plan.ts";
 import type { RestoreOutcome } from "./carry-over-report.ts";
 
 function describeAccessMode(state: MarketState): string {
-  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  const { kind } = accessSettingsIn(state);
   const keys = rowsIn(state, apiKeysTable).filter(({ status }) => status !== "revoked").length;
   if (keys === 0) return kind;
   // After a restore, every key that is not revoked waits to be resumed, because it may have been revoked since.
@@ -26,7 +26,7 @@ function describeAccessMode(state: MarketState): string {
  * loses any token or access mode that was set after the backup.
  */
 export function openAccessWarning({ tokenHash }: MarketOrigin, state: MarketState): string | undefined {
-  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  const { kind } = accessSettingsIn(state);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
   return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
 }

@@ -63,8 +63,7 @@ function AccessSettings(): JSX.Element {
       <WhenLoaded loaded={access}>
         {({ kind, hideSalesFigures }) => (
           <p class={kind === "open" ? "odd" : ""}>
-            {accessKindDescriptions[kind]}.
-            {hideSalesFigures && kind !== "open" && " Sales figures are hidden."}
+            {accessKindDescriptions[kind]}.{hideSalesFigures && " Sales figures are hidden."}
           </p>
         )}
       </WhenLoaded>

@@ -10,7 +10,7 @@ import { done } from "../../payouts/stripe-shop.ts";
 import { registerCleanup } from "../market.test-support.ts";
 import { commandBlocks, ShopFolder } from "../shop-folder.test-support.ts";
 
-const start = "bazaar up --config bazaar.json --standalone";
+const start = "bazaar up --standalone";
 
 async function createShop(t: TestContext): Promise<ShopFolder> {
   const folder = new ShopFolder(t);
@@ -24,8 +24,9 @@ test("every command in a shop's folder means the market that bazaar.json names",
   const folder = await createShop(t);
   const stderrOf = async (line: string): Promise<string> => (await folder.attempt(line)).stderr;
   const writeSettings = (text: string): void => writeFileSync(join(folder.directory, "bazaar.json"), text);
-  assert.match(await stderrOf("bazaar status"), /`bazaar up --config bazaar.json` starts/);
-  await folder.run(start, "bazaar backup shop.bak", "bazaar down");
+  assert.match(await stderrOf("bazaar status"), /`bazaar up` starts this folder's shop/);
+  await folder.run(start, "bazaar archive copy", "bazaar backup shop.bak", "bazaar down");
+  assert.ok(existsSync(join(folder.directory, "archive")));
 
   writeSettings('{ "data": "live", "archive": "second-archive" }');
   await folder.run("bazaar restore shop.bak");
@@ -34,16 +35,18 @@ test("every command in a shop's folder means the market that bazaar.json names",
   assert.match(stopped, /Start the market again: `bazaar up --config bazaar.json`/);
   assert.match(await stderrOf("bazaar status --config bazaar.json"), /`bazaar up --config \S+\/bazaar.json`/);
   assert.doesNotMatch(await stderrOf("bazaar status --data data"), /\/live/);
-  assert.match(
-    await stderrOf("bazaar recover"),
-    /`bazaar recover --config bazaar.json`.*`bazaar recover --data data`/s,
+  const archiveOf = async (flags: string): Promise<unknown> =>
+    (await folder.json<{ settings: { archive: { value: unknown } } }>(`config --next ${flags}`)).settings
+      .archive.value;
+  const second = join(folder.directory, "second-archive");
+  assert.deepEqual(
+    [await archiveOf(""), await archiveOf("--data ./live/"), await archiveOf("--data data")],
+    [second, second, null],
   );
-  assert.match(await stderrOf("bazaar recover --data data"), /add --config bazaar.json/);
 
   rmSync(join(folder.directory, "data"), { recursive: true });
-  assert.equal((await folder.attempt("bazaar up --standalone")).code, 2);
-  await folder.run("bazaar up --data live --standalone");
-  assert.ok(!existsSync(join(folder.directory, "second-archive")));
+  await folder.run(`cd .. && bazaar up --data shop/live --standalone`, "bazaar archive copy");
+  assert.ok(existsSync(second));
   assert.doesNotMatch(await folder.run("bazaar status"), /Warning: This command/);
   await folder.run("bazaar restore shop.bak --staging");
   assert.ok(existsSync(join(folder.directory, "data/cluster.json")));
@@ -68,7 +71,7 @@ test("every command in a shop's folder means the market that bazaar.json names",
 test("an operator whose shop has lost its data directory is led to the archive", async (t) => {
   const folder = await createShop(t);
   const at = (name: string): string => join(folder.directory, name);
-  const recover = "bazaar recover --config bazaar.json";
+  const recover = "bazaar recover";
   await folder.run(start);
   const token = present(/bzk_\S+/.exec(await folder.run("bazaar key add owner --scope admin"))?.[0], "a key");
   const client = new BazaarClient({ url: folder.url, token });
@@ -87,20 +90,8 @@ test("an operator whose shop has lost its data directory is led to the archive",
   rmSync(at("data"), { recursive: true });
 
   const bare = await folder.attempt("timeout 60 bazaar up --standalone");
-  assert.deepEqual([bare.code, existsSync(at("data"))], [2, false]);
-  assert.match(bare.stderr, /`bazaar up --config bazaar.json`/);
-  assert.match(await folder.run("bazaar config --next"), /ignores .* add --config \S*bazaar.json/);
-  assert.doesNotMatch(await folder.run("bazaar config --next --config bazaar.json"), /ignores/);
-
-  await folder.run("bazaar up --standalone --market stocks");
-  assert.match((await folder.attempt("bazaar doctor")).stdout, /`bazaar up --config \S*bazaar.json`/);
-  assert.doesNotMatch(await folder.run("bazaar down"), /Warning/);
-  const refused = await folder.attempt("timeout 60 bazaar up --orders 3");
-  assert.match(refused.stdout + refused.stderr, /add --config \S*bazaar.json.*does not match/s);
-  const report = await folder.run(recover);
-  assert.match(report, /A start is refused. The market in \S+ does not match.*\n.*move the directory away/);
-  assert.doesNotMatch(report, /can start/);
-  renameSync(at("data"), at("sample"));
+  assert.equal(bare.code, 2);
+  assert.match(bare.stderr, /recover/);
   assert.match(await folder.run(recover), /--choose restore/);
 });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latestRules } from "../../../app/schema.ts";
+import { defaultAccess } from "../../../features/access/tables.ts";
 import { FakeMarket } from "../../../processes/frontend/test-support/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { openAccessNotice } from "../../../protocol/service.ts";
@@ -14,19 +15,22 @@ function simulateApiKeyUse(everyMs: number): { reads: number; waits: number } {
   const market = new FakeMarket(stocks);
   const counts = { reads: 0, waits: 0 };
   let nowMs = 0;
-  const copy = new AccessCopy({
-    now: () => nowMs,
-    replicas: {
-      gate: openAccessNotice,
-      rules: { version: latestRules, earlierKeys: false },
-      reached: [1],
-      leaderlessMs: 0,
-      ask(query, _freshness, _recipient, _deadlineMs, onAnswer) {
-        counts.reads++;
-        onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, 0);
+  const copy = new AccessCopy(
+    {
+      now: () => nowMs,
+      replicas: {
+        gate: openAccessNotice,
+        rules: { version: latestRules, earlierKeys: false },
+        reached: [1],
+        leaderlessMs: 0,
+        ask(query, _freshness, _recipient, _deadlineMs, onAnswer) {
+          counts.reads++;
+          onAnswer({ kind: "rows", correlationId: 0, position: market.position, ...market.rows(query) }, 0);
+        },
       },
     },
-  });
+    defaultAccess,
+  );
   const isKnown = (): boolean => copy.canCheckKey(1, 0);
   for (; nowMs < 60_000; nowMs += 50) {
     if (nowMs % everyMs === 0 && !isKnown()) copy.refreshUntil(isKnown, () => counts.waits++);

@@ -8,15 +8,9 @@
  */
 
 import { accessState } from "../../../features/access/feature.ts";
-import {
-  type AccessKind,
-  type AccessRow,
-  accessKinds,
-  defaultAccess,
-  figuresHiddenBit,
-  type KeyRow,
-} from "../../../features/access/tables.ts";
+import { type AccessRow, figuresHiddenBit, type KeyRow } from "../../../features/access/tables.ts";
 import type { CodecValue } from "../../../lib/codec.ts";
+import { type AccessKind, accessKinds } from "../../../market/definition/definition.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
@@ -59,7 +53,7 @@ export class AccessCopy {
    * The access settings as last read from the leader. The getter `kind` may be more recent than `access.kind`, because
    * it also uses updates that the replicas push.
    */
-  access: AccessRow = defaultAccess;
+  access: AccessRow;
   hasSuspendedKeys = false;
   #keys: ReadonlyMap<number, KeyRow> = new Map();
   /** When the last successful read of the API keys was sent, and the log position at which the leader answered it. */
@@ -77,8 +71,9 @@ export class AccessCopy {
   /** The access level that the operator requested with `bazaar up --access`. Cleared once the market has applied it. */
   requestedAccess: { readonly level: number; readonly run: number } | undefined;
 
-  constructor(host: AccessCopyOwner) {
-    this.#owner = host;
+  constructor(owner: AccessCopyOwner, initialAccess: AccessRow) {
+    this.#owner = owner;
+    this.access = initialAccess;
   }
 
   /**

@@ -4,11 +4,11 @@
  */
 
 import { accessSettings } from "../../../features/access/operation.ts";
-import type { AccessKind } from "../../../features/access/tables.ts";
-import { accessKinds } from "../../../features/access/tables.ts";
+import { initialAccess } from "../../../features/access/tables.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { systemErrorCode } from "../../../lib/failure.ts";
+import { type AccessKind, accessKinds, type MarketDefaults } from "../../../market/definition/definition.ts";
 import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -38,11 +38,12 @@ export class AccessMaintenance implements BackgroundHooks {
   constructor(context: RouteContext) {
     const { directory, run, isPublic, tls } = context.config;
     const { access: exact, minAccess, trustedProxies } = readSettingValues(accessSettings, context.config);
-    const access = exact ?? minAccess;
+    // Every market has at least the access `open`, so that minimum needs no command.
+    const access = exact ?? (minAccess === "open" ? undefined : minAccess);
     this.#isRequestedAccessAMinimum = exact === undefined;
     this.#context = context;
     this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
-    this.accessCopy = new AccessCopy(context);
+    this.accessCopy = new AccessCopy(context, initialAccess(context.config.market as MarketDefaults));
     this.gate = new AccessGate(context, this.accessCopy);
     if (access !== undefined)
       this.accessCopy.requestedAccess = { level: accessKinds.indexOf(access), run: run ?? 0 };

@@ -3,9 +3,10 @@
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
 import { accessForApi, keyForApi } from "../../../features/access/replies.ts";
-import { accessKinds, accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tables.ts";
+import { accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
+import { accessKinds } from "../../../market/definition/definition.ts";
 import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";

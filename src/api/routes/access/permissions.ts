@@ -1,7 +1,8 @@
 /** Decides which callers may use which routes. expected-permissions.md has the resulting table. */
 
-import type { AccessKind, KeyRow } from "../../../features/access/tables.ts";
+import type { KeyRow } from "../../../features/access/tables.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
+import type { AccessKind } from "../../../market/definition/definition.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 

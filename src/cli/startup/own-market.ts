@@ -1,0 +1,60 @@
+/**
+ * What `up` does for a market of one's own, as opposed to a built-in sample, a dialect or a published system. A new one
+ * gets a shop's defaults. One that was created without a kind of access is open, so its operator must choose a kind
+ * before other machines can reach it.
+ */
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
+import { type AccessKind, type MarketDefinition, shopDefaults } from "../../market/definition/definition.ts";
+import { readAccessFile, writeAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
+import { isLoopback } from "../../processes/supervisor/data-directory/access-token.ts";
+import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { chooseMarket } from "./market-choice.ts";
+
+type Flags = FlagsOf<"up"> & { readonly [Name in "access" | "min-access"]?: AccessKind | undefined };
+
+/** The clients of the published systems send no keys. */
+const servesPublishedClients = ({ dialect, log }: Flags): boolean =>
+  dialect !== undefined || log.engine === "course";
+
+/** Returns the definition that `--market` names, if it is given. Throws `CommandFailure` for an invalid file. */
+export async function requestedMarket(
+  flags: Flags,
+  directory: string,
+): Promise<MarketDefinition | undefined> {
+  if (flags.market === undefined) return undefined;
+  const access = flags.access ?? flags["min-access"] ?? shopDefaults.access;
+  return await chooseMarket(
+    flags.market,
+    directory,
+    servesPublishedClients(flags) ? {} : { ...shopDefaults, access },
+  );
+}
+
+function isAccessUnchosen(flags: Flags, directory: string): boolean {
+  const cluster = readClusterFile(directory);
+  if (cluster?.kind !== "valid" || servesPublishedClients(flags)) return false;
+  const { market } = cluster.file;
+  return market.access === undefined && !isBuiltinMarket(market) && readAccessFile(directory) === undefined;
+}
+
+/** Throws `CommandFailure` if this start would let other machines reach a market that nobody has chosen to leave open. */
+export function requireChosenAccess(flags: Flags, directory: string): void {
+  const isStated = (flags.access ?? flags["min-access"]) !== undefined;
+  if (isStated || isLoopback(flags.host) || !isAccessUnchosen(flags, directory)) return;
+  throw usageFailure(
+    `The market in ${directory} is open, and with --host ${flags.host} other machines could take its stock without paying.`,
+    "Start it once with --access shop, after which orders need a key (docs/access.md), or with --access open to leave it open.",
+    "The market stores your answer. Nothing was changed.",
+  );
+}
+
+/**
+ * Stores `--access open` after a start. The front-ends store the other kinds. A host that `hasJoined` other hosts is not
+ * asked, because they know the answer.
+ */
+export function storeChosenAccess(flags: Flags, directory: string, hasJoined: boolean): void {
+  if ((flags.access === "open" || hasJoined) && isAccessUnchosen(flags, directory))
+    writeAccessFile(directory, "open");
+}
