@@ -414,9 +414,9 @@ export interface ImportOptions {
   readonly delivery?: string;
   /**
    * What to do with a row whose title is almost the same as an existing item's, as after a corrected typo
-   * (docs/reference/imports.md). The default is the market's `--import-similar` setting.
+   * (docs/reference/imports.md). The default is `ask`, which refuses the file.
    */
-  readonly similar?: "warn" | "ask" | "same" | "new";
+  readonly similar?: "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";
   /**

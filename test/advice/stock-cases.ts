@@ -58,7 +58,6 @@ const foundInFile = [
 export const stockCases: Cases = {
   ...Object.fromEntries(foundInFile),
   "file-refused on stocks": {
-    market: { config: { importLocations: "ask" } },
     async steps(a) {
       const skip = await a.refused(
         /--skip-unknown is the parameter (\w+=true)/,

@@ -13,9 +13,6 @@ import { Author, type PreviewedValue, type Reply } from "./author.ts";
 import { type Attempt, drawFile, type Job, saveText, type Twist, twistJobs } from "./drawn-file.ts";
 import { type Books, type Item, openMarket, readMarket, type Shop } from "./drawn-market.ts";
 
-/** The settings that `init` writes. */
-const config = { importSimilar: "ask", importLocations: "ask", importSurplus: "ask" };
-
 /** If one of these is true, the file would do what is meant without it. But only its author can know that. */
 const neededAnswers = [
   /hidden=read/,
@@ -45,7 +42,7 @@ async function forDraws(
       round +
       [...t.name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 1_000_003, 0);
     await t.test(`draw ${round} of BAZAAR_TEST_SEED=${testSeed}`, async (t) => {
-      const [shop, dice] = [await shopFor(t, { config }), new Dice(seededRandom(seed))];
+      const [shop, dice] = [await shopFor(t), new Dice(seededRandom(seed))];
       await check({
         shop,
         dice,

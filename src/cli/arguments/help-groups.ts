@@ -16,8 +16,7 @@ export const upFlagGroups: HelpGroups = {
   Everyday: "config office data port host",
   Market: "market standalone console",
   Access: "access min-access guard-sells no-token allow-origin trust-proxy tls-cert tls-key",
-  Selling:
-    "longest-hold units-per-hold offer-seconds card-refunds import-similar import-locations import-surplus allow-private-webhooks",
+  Selling: "longest-hold units-per-hold offer-seconds card-refunds allow-private-webhooks",
   Backups: "archive archive-keep auto-restore ignore-archived",
   "Several hosts": "log join create-on host-name host-address host-ports",
   Capacity: "orders frontends catalogs cache warm-up keep-alive log-keep log-segment",

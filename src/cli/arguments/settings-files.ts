@@ -8,6 +8,7 @@ import { trimSecret } from "../../lib/command-line/secret-reader.ts";
 import { envVariableOf, secretVariables } from "../../lib/command-line/setting.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { decodeTextFile } from "./json-file.ts";
+import { withdrawnSettings } from "./withdrawn-settings.ts";
 
 const fileBytesMax = 64 * 1024;
 
@@ -124,8 +125,8 @@ export async function readDataSetting(
 }
 
 /**
- * Reads the entries of a settings file, skipping `null` values. Throws `CommandFailure` if the file is invalid or has a
- * key that is not in `keys`.
+ * Reads the entries of a settings file, skipping `null` values and withdrawn settings. Throws `CommandFailure` if the
+ * file is invalid or has another key that is not in `keys`.
  */
 export async function readSettingsFile(
   path: string,
@@ -137,6 +138,7 @@ export async function readSettingsFile(
   const seen = new Set<string>();
   for (const { offset, children: [name, node] = [] } of parseTopLevelProperties(path, text)) {
     const key = String(name?.value);
+    if (withdrawnSettings.includes(key)) continue;
     const line = linesBefore(text, offset).length;
     const subject = `${quoteForMessage(key)} in ${path}, line ${line},`;
     if (!keys.includes(key))

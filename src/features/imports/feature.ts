@@ -15,7 +15,7 @@ import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { deliveryNameTaken, stockDelivery } from "./deliveries.ts";
 import { decodeImportRows, importRows, minRulesForRows } from "./import-rows.ts";
-import { importSettings, importSubcommands } from "./operation.ts";
+import { importSubcommands } from "./operation.ts";
 import {
   applyImport,
   commitImport,
@@ -123,6 +123,5 @@ export const imports = {
   commands: [stageCommand, commitCommand, applyCommand],
   queries: [hasLinkedItemsQuery],
   subcommands: importSubcommands,
-  settings: importSettings,
   tick: { changes: [], affects: affectsNoItems, run: dropIdleImport },
 } as const satisfies Feature;

@@ -1,34 +1,12 @@
-/** Declares the subcommands `import`, `receive` and `count`, and the settings for imports. */
+/** Declares the subcommands `import`, `receive` and `count`. */
 
 import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
-import type { Settings } from "../../lib/command-line/setting.ts";
 import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
 
-export const similarRowModes = ["warn", "ask", "same", "new"] as const;
+export const similarRowModes = ["ask", "same", "new"] as const;
 
 /** What an import does with a new row that resembles an existing item, and may be that item with a corrected title. */
 export type SimilarRowMode = (typeof similarRowModes)[number];
-
-export const importSettings = {
-  importSimilar: {
-    flag: "import-similar",
-    ...choice(
-      ["warn", "ask"],
-      "what an import does if a seemingly new item may be an existing one whose title was corrected (default: warn)",
-    ),
-  },
-  importLocations: {
-    flag: "import-locations",
-    ...choice(["warn", "ask"], "what an import does if a new location may be a renamed one (default: warn)"),
-  },
-  importSurplus: {
-    flag: "import-surplus",
-    ...choice(
-      ["warn", "ask"],
-      "what an import does if a stock count would leave more units in stock than the file says, for example because the item also has units at a location that the file omits (default: warn)",
-    ),
-  },
-} satisfies Settings;
 
 /** The flags of all three subcommands. */
 export const fileFlags = {
@@ -66,7 +44,7 @@ export const importSubcommands = {
       ...fileFlags,
       similar: choice(
         similarRowModes,
-        "if a row's title resembles an existing item's: add an item and `warn`, `ask` first, update the `same` item, or add a `new` one; default: the market's --import-similar",
+        "if a row's title resembles an existing item's: `ask` first, update the `same` item, or add a `new` one (default: ask)",
       ),
       "set-stock": toggle(
         "also replace the stock of existing items. If the file is ambiguous, `import` only warns, whereas `count` asks you",

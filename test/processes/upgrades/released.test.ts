@@ -13,7 +13,7 @@ import { call } from "../../../lab/harness/http.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { featureMetrics } from "../../../src/api/routes/index.ts";
 import { latestRules } from "../../../src/app/schema.ts";
-import { acceptedFlags } from "../../../src/cli/arguments/parse.ts";
+import { acceptedFlags, ignoredFlags } from "../../../src/cli/arguments/parse.ts";
 import * as client from "../../../src/client/index.ts";
 import { currentDataDirectory } from "../../../src/processes/supervisor/data-directory/successor.ts";
 import { metricFamilies } from "../../../src/protocol/metrics.ts";
@@ -194,7 +194,9 @@ async function testReleasedDataDirectory(
         }),
         ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
           flags
-            .filter((flag) => acceptedFlags(subcommand)[flag.slice(2)] === undefined)
+            .filter(
+              (flag) => !(flag.slice(2) in { ...acceptedFlags(subcommand), ...ignoredFlags(subcommand) }),
+            )
             .map((flag) => `${subcommand} ${flag}`),
         ),
         ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),

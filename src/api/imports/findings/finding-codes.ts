@@ -8,11 +8,10 @@ export type JobKind = "edit" | "receive" | "count" | "track";
 
 /**
  * What a finding does to the import:
- * - `refuses`: stops it.
+ * - `refuses`: stops it until the user corrects the file or applies a remedy.
  * - `asks`: stops it until the user answers. A request without the parameter `job` cannot answer, and only gets a
- *   warning. For a few codes, a parameter or setting can turn the question on or off (`Job.questionOverrides`).
- * - `may ask`: like `asks` if the request has the parameter `ask`. Otherwise it warns, so that a file that version 0.9
- *   accepted is still accepted.
+ *   warning.
+ * - `may ask`: like `asks` if the request has the parameter `ask`. Otherwise it warns.
  * - `warns`: is reported, and the import continues.
  */
 type Verdict = "refuses" | "asks" | "may ask" | "warns";
@@ -41,9 +40,9 @@ export const findingCodes = {
   "item-conflict": [stock("asks"), "Two cells of a row name different items."],
   "variant-conflict": [items("may ask"), "A row's sku and its size or color name different items."],
   "repeated-count": [{ count: "asks" }, "An item's rows may be bins, recounts or subtotals."],
-  "similar-title": [items("asks"), "A new item may be an existing one with a corrected title."],
-  "renamed-location": [items("asks"), "A location may be an existing one under another name."],
-  "count-surplus": [{ count: "asks" }, "An item would keep more units than were counted."],
+  "similar-title": [items("refuses"), "A new item may be an existing one with a corrected title."],
+  "renamed-location": [items("refuses"), "A location may be an existing one under another name."],
+  "count-surplus": [{ count: "refuses" }, "An item would keep more units than were counted."],
   "unreadable-file": [all("refuses"), "The file is empty, damaged, or not a table."],
   "unknown-encoding": [all("refuses"), "The encoding cannot be recognized."],
   "which-sheet": [all("refuses"), "It is unclear which sheet has the table."],

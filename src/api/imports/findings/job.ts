@@ -25,11 +25,6 @@ export interface Job {
   readonly canAnswer: boolean;
   /** Whether the request has the parameter `ask`, which turns on the questions that `findingCodes` marks "may ask". */
   readonly includesOptionalQuestions?: boolean;
-  /**
-   * Exceptions for codes that `findingCodes` marks "asks". True makes the finding stop the import, and false makes it a
-   * warning. For example, the parameter `refuseSurplus` sets the code `count-surplus` to true.
-   */
-  readonly questionOverrides?: Readonly<Partial<Record<FindingCode, boolean>>>;
   readonly answers: Answers;
 }
 
@@ -50,7 +45,7 @@ export const isReceiveOrCount = ({ kind }: Job): boolean => kind === "receive" |
 export function stopsImport(job: Job, code: FindingCode): boolean {
   const [verdictByKind]: readonly [Verdicts, string] = findingCodes[code];
   const verdict = present(verdictByKind[baseKindOf(job)], `a verdict on ${code} in ${job.kind}`);
-  if (verdict === "asks") return job.questionOverrides?.[code] ?? job.canAnswer;
+  if (verdict === "asks") return job.canAnswer;
   if (verdict === "may ask") return job.canAnswer && job.includesOptionalQuestions === true;
   return verdict === "refuses";
 }

@@ -22,7 +22,7 @@ export const importLimits = {
   keysPerQuery: 2_000,
   /**
    * An import checks whether new items' names resemble those of existing items. This is the maximum number of new names
-   * to check. If a resemblance only causes a warning (`similar=warn`), it also limits the existing items to compare.
+   * to check. With `similar=new`, it also limits the existing items to compare.
    */
   comparedNamesMax: 20_000,
   /**

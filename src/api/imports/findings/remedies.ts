@@ -40,7 +40,7 @@ export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>
   remedy(commandOf(job), { parameter: "job", value: job, label: jobLabels[job] });
 
 /** The user's answers to whether items with similar titles are the same items. */
-const similarLabels = { same: "They are the same", new: "They are new", ask: "Ask me" } as const;
+const similarLabels = { same: "They are the same", new: "They are new" } as const;
 export const similarRemedy = (mode: keyof typeof similarLabels): Phrase =>
   flagRemedy("similar", mode, similarLabels[mode]);
 

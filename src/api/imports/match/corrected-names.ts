@@ -5,10 +5,10 @@
  * a *new row*. `similar-pairs.ts` pairs it with `Cermaic mug`, and rates the pair as "likely". This file then decides
  * what becomes of the row, by that degree and by the import's parameter `similar`:
  *
- *   degree of the pair                  similar=warn   similar=ask   similar=same   similar=new
- *   certain (same product and options)  merge          merge         merge          merge
- *   likely (such as a typo)             warn           ask           merge          add silently
- *   possible (a weak sign)              warn           warn          warn           warn
+ *   degree of the pair                  similar=ask   similar=same   similar=new
+ *   certain (same product and options)  merge         merge          merge
+ *   likely (such as a typo)             ask           merge          add silently
+ *   possible (a weak sign)              warn          warn           warn
  *
  * To *warn* is to add the row with a warning. To *ask* is to refuse the file with a question. To *merge* is to record
  * in `corrections` that the row means the item. The caller then matches the whole file again, and the row finds it.
@@ -20,9 +20,9 @@
 import type { SimilarRowMode } from "../../../features/imports/operation.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
-import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
-import { byInterface, similarRemedy } from "../findings/remedies.ts";
+import { similarRemedy } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { isSameName, productNameOf, productOrItemName, type SimilarPair } from "./item-likeness.ts";
@@ -53,10 +53,10 @@ export class NameCorrectionDetector {
   readonly #mayAsk: boolean;
 
   /** `isShopExportWithoutIds` is true for the export of a shop platform that knows its products only by their names. */
-  constructor(isShopExportWithoutIds: boolean, similar: SimilarRowMode = "warn") {
+  constructor(isShopExportWithoutIds: boolean, similar: SimilarRowMode = "ask") {
     this.#pairFinder = new SimilarPairFinder(isShopExportWithoutIds);
     this.#similarMode = similar;
-    this.#mayAsk = similar === "ask" || similar === "same";
+    this.#mayAsk = similar !== "new";
   }
 
   recordMatchedRow(row: ItemFileRow, item: ItemRow): void {
@@ -79,7 +79,7 @@ export class NameCorrectionDetector {
     // Where a pair would cause at most a warning, only a limited number of the market's items is compared.
     const itemsMax = this.#mayAsk ? Number.POSITIVE_INFINITY : comparedNamesMax;
     const search = await this.#pairFinder.findPairs(readOmittedItems(isInFile, market), itemsMax);
-    const strays = this.#similarMode === "new" ? [] : this.#straySpellings.findStrays();
+    const strays = this.#mayAsk ? this.#straySpellings.findStrays() : [];
     // A row with a stray spelling gets a finding of its own, so its pairs are dropped.
     const strayLines = new Set(strays.map(({ line }) => line));
     const pairs = search.pairs.filter(({ row }) => !strayLines.has(row.line));
@@ -106,18 +106,16 @@ export class NameCorrectionDetector {
     // Possible: the row has no strong pair.
     if (first === undefined) {
       const [weakPair] = pairs;
-      return weakPair === undefined ? undefined : similarTitleWarning(weakPair, spellingAdvice);
+      return weakPair === undefined ? undefined : similarTitleWarning(weakPair);
     }
     // Certain: the row has exactly one certain pair. Two certain pairs contradict each other, and count as likely.
     const [certain, secondCertain] = strongPairs.filter(({ degree }) => degree === "certain");
     if (certain !== undefined && secondCertain === undefined) {
       this.#merge(certain, [certain], certain.item);
-      return this.#mayAsk ? similarTitleQuestion(certain) : similarTitleWarning(first, sameOrAskAdvice);
+      return this.#mayAsk ? similarTitleQuestion(certain) : similarTitleWarning(certain);
     }
     // Likely: the parameter `similar` decides.
-    if (this.#similarMode === "new") return undefined;
-    if (!this.#mayAsk) return similarTitleWarning(first, sameOrAskAdvice);
-    return this.#mergeOrAsk(first, strongPairs);
+    return this.#mayAsk ? this.#mergeOrAsk(first, strongPairs) : undefined;
   }
 
   /** Handles a likely row for `similar=same` and `similar=ask`. `first` is the first of the row's strong `pairs`. */
@@ -154,8 +152,7 @@ export class NameCorrectionDetector {
   #judgeStraySpelling({ line, stray, usual }: StraySpelling): Finding {
     if (this.#similarMode === "same") this.corrections.names.set(nameKey(stray), usual);
     const doubt = phrase`The file has both ${{ stray }} and ${{ usual }}, so units may count twice or escape their sale.`;
-    const advice = this.#mayAsk ? sameOrNewAdvice : sameOrAskAdvice;
-    return finding.similarTitle`${doubt} ${advice}`.at(line);
+    return finding.similarTitle`${doubt} ${sameOrNewAdvice}`.at(line);
   }
 
   /**
@@ -169,8 +166,6 @@ export class NameCorrectionDetector {
   }
 }
 
-const spellingAdvice = phrase`Use the market's spelling, or rename the item first.`;
-const sameOrAskAdvice = phrase`Say ${similarRemedy("same")} to read both as one, or ${similarRemedy("ask")} to be asked first${byInterface(" (by HTTP, the parameter similar)", "")}.`;
 const sameOrNewAdvice = phrase`If both are the same, say ${similarRemedy("same")}. If it is new, say ${similarRemedy("new")}.`;
 
 const incompleteComparisonWarning: Finding = finding.incompleteCheck`Only ${comparedNamesMax} titles were compared for corrected spellings. If you have corrected a title, check that its item does not exist twice.`;
@@ -190,7 +185,7 @@ const twoItemsQuestion = ({ row, item }: SimilarPair, otherItem: ItemRow): Findi
     row.line,
   );
 
-const similarTitleWarning = ({ row, item }: SimilarPair, advice: Phrase): Finding =>
-  finding.possibleDuplicate`${{ name: row.name ?? "" }} is added beside ${{ item: item.name }}, which is very similar. If both are the same goods, units may count twice or escape their sale. ${advice} If the import is done, retire one of them.`.at(
+const similarTitleWarning = ({ row, item }: SimilarPair): Finding =>
+  finding.possibleDuplicate`${{ name: row.name ?? "" }} is added beside ${{ item: item.name }}, which is very similar. If both are the same goods, units may count twice or escape their sale. Use the market's spelling, or rename the item first. If the import is done, retire one of them.`.at(
     row.line,
   );

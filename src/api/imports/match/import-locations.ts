@@ -40,7 +40,7 @@ const chooseLocationRemedy: Phrase = {
 const listedNamesLengthMax = 120;
 
 /** Continues a sentence about `location`, with advice on how to set its stock to 0. */
-export const emptyingAdvice = (location: string): string =>
+const emptyingAdvice = (location: string): string =>
   `empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${location}`)}`;
 
 const withoutAccentsAndCase = (name: string): string =>

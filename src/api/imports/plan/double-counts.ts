@@ -6,8 +6,8 @@
  *   5 mugs at `Warehouse North`       a renamed location   `RenamedLocationDetector`
  *   5 mugs counted, with no location  a surplus            `countSurplusQuestion`
  *
- * In the second file, the mugs go to the location `default`. Either file may also be right, so the user gets a question
- * or a warning. `DoubleCountDetector` runs both checks on the rows, and reports their findings after the last row.
+ * In the second file, the mugs go to the location `default`. Either file may also be right, so the import stops and
+ * asks the user. `DoubleCountDetector` runs both checks on the rows, and reports their findings after the last row.
  * `renamedHeadingProblem` is a separate check for the market's own export, where a renamed location is refused.
  */
 
@@ -52,13 +52,12 @@ export class DoubleCountDetector {
     this.#surplusQuestions.push(firstBeyondLimit ?? question.at(row.line));
   }
 
-  /** Adds the findings of both checks to `findings`. Warnings about renamed locations go to the top of the list. */
+  /** Adds the findings of both checks to `findings`. */
   report(findings: FindingList): void {
     const renamed = this.#renamedLocations.openDoubts((name) => this.#locations.isConfirmedTarget(name));
     this.doubtfulLocations = renamed.locations;
-    const shelfHint = this.#shelfHint();
-    findings.addUrgent(shelfHint ? [shelfHint, ...renamed.findings] : renamed.findings);
-    for (const question of this.#surplusQuestions) findings.add(question);
+    for (const found of [this.#shelfHint(), ...renamed.findings, ...this.#surplusQuestions])
+      findings.add(found);
   }
 
   /** Whether a quantity without a location is known to mean `default`, so that the user need not be asked. */
@@ -76,7 +75,7 @@ export class DoubleCountDetector {
     if (!needsBinsAdvice(this.#job, this.#file)) return undefined;
     const added = this.#locations.added.find(({ name }) => this.doubtfulLocations.includes(name));
     if (!added) return undefined;
-    return finding.renamedLocation`This import adds ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice} If the file is already imported, first count 0 at each added location.`;
+    return finding.renamedLocation`This import would add ${{ location: added.name }} as a location, beside the stock that the items have. ${binsAdvice}`;
   }
 }
 

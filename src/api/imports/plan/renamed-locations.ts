@@ -17,7 +17,6 @@ import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { askForLocation, newLocationRemedy, sameLocationRemedy } from "../findings/remedies.ts";
 import { type ItemFileRow, lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { emptyingAdvice } from "../match/import-locations.ts";
 import type { StockChange } from "./stock-comparison.ts";
 
 interface DoubtfulItem {
@@ -136,8 +135,8 @@ export class RenamedLocationDetector {
     };
     const request =
       location === defaultLocation
-        ? phrase`Before importing, say ${asNewLocation}, or where the units are: in the file, or for rows without a location ${askForLocation(example)}.`
-        : phrase`Before importing, say ${asNewLocation}, or which one it is, as in ${asSameLocation}.`;
-    return finding.renamedLocation`${situation} ${request} If the units are already at ${{ location }} too, first ${emptyingAdvice(location)}.`;
+        ? phrase`Say ${asNewLocation}, or where the units are: in the file, or for rows without a location ${askForLocation(example)}.`
+        : phrase`Say ${asNewLocation}, or which one it is, as in ${asSameLocation}.`;
+    return finding.renamedLocation`${situation} ${request}`;
   }
 }

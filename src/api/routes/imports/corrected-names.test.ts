@@ -9,11 +9,11 @@ import type { MarketLookup } from "../../imports/match/market-lookup.ts";
 import { buildSpellingIndex } from "../../imports/match/spelling-index.ts";
 import {
   allItems,
-  askSimilarOptions,
   exportItemsText,
   importErrorMessage,
   importSuccessfully,
   importWarnings,
+  setStockQuery,
 } from "./import.test-support.ts";
 
 test("the spelling index matches titles that differ by a typo, but not those with a different number, size or word", async () => {
@@ -37,8 +37,8 @@ test("the spelling index matches titles that differ by a typo, but not those wit
     assert.equal(find(title), undefined, title);
 });
 
-test("with `similar=ask`, an import is refused if a new row's name is almost that of an existing item which is not in the file", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+test("an import is refused if a new row's name is almost that of an existing item which is not in the file", async (t) => {
+  const world = await startWorldForTest(t);
   const headings = "name,color,sku,price,quantity,retired\n";
   const others = Array.from({ length: 260 }, (_, i) => `Pin ${i},,,1,1\n`).join("");
   await importSuccessfully(
@@ -64,23 +64,26 @@ test("with `similar=ask`, an import is refused if a new row's name is almost tha
   );
 });
 
-test("by default, a row whose name resembles an existing item's is added, with a warning that mentions --similar", async (t) => {
+test("a row whose name resembles an existing item's is added only with `similar=new`", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,price\nShirt,9\nBlue LP,9");
   for (const name of ["Skirt", "Ｂｌｕｅ ＬＰ", "Blue LP."]) {
-    const file = `name,price\n${name},9`;
-    assert.match(await importErrorMessage(world, file, "?similar=ask"), /with a corrected title/);
-    assert.match(await importWarnings(world, file), /is added beside .*--similar same.*--similar ask/);
+    const file = `name,price,quantity\n${name},9,1`;
+    const before = await allItems(world);
+    for (const query of ["", "?similar=ask", "?job=edit", setStockQuery])
+      assert.match(await importErrorMessage(world, file, query), /with a corrected title/);
+    assert.match(await importErrorMessage(world, file, "?similar=warn"), /similar must be .*ask.*same.*new/);
+    assert.deepEqual(await allItems(world), before);
+    await importSuccessfully(world, file, "?similar=new");
     assert.equal((await allItems(world)).at(-1)?.name, name);
   }
 });
 
 test("an import detects product names that differ only by a trailing period or full-width letters, and merges them on request", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+  const world = await startWorldForTest(t);
   for (const stray of ["Vest.", "Ｖｅｓｔ"]) {
     const file = `name,size,price\n${stray},S,9\nVest,XL,12`;
     assert.match(await importErrorMessage(world, file), /Line 2: The file has both .* and "Vest"/);
-    assert.match(await importWarnings(world, file, "?similar=warn&dryRun=true"), /has both .*--similar same/);
     assert.deepEqual((await importSuccessfully(world, file, "?similar=new&dryRun=true")).problems, []);
     await importSuccessfully(world, file, "?similar=same");
     assert.deepEqual(
@@ -94,7 +97,7 @@ test("an import detects product names that differ only by a trailing period or f
 
 test("if there are too many titles to check for typos, the import warns or refuses, and never skips the check silently", async () => {
   const many = importLimits.comparedNamesMax + 1;
-  const check = async (similar: "ask" | "warn", rows: number, items: number): Promise<string> => {
+  const check = async (similar: "ask" | "new", rows: number, items: number): Promise<string> => {
     const titles = new NameCorrectionDetector(false, similar);
     for (let line = 1; line <= rows; line++)
       titles.recordNewRow({ line, name: line < rows ? `${line}` : "Kettle", sku: `${line}` });
@@ -105,12 +108,12 @@ test("if there are too many titles to check for typos, the import warns or refus
   assert.match(await check("ask", 1, many), /"similar-title".*Kettle.* may be .*Kettel/);
 
   assert.match(await check("ask", many, 1), /"too-large".*too many to check.*say --similar new/);
-  assert.match(await check("warn", 1, many), /"incomplete-check".*Only 20000 titles/);
+  assert.match(await check("new", 1, many), /"incomplete-check".*Only 20000 titles/);
   assert.equal(await check("ask", many, 0), "[]");
 });
 
 test("an import with `similar=same` adds a new size to an existing product whose name is spelled slightly differently", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,size,price\nCalender,S,5\nCalender,M,6");
   const file = "name,size,price\nCalendar,XL,9\nCalendar,M,6";
   assert.partialDeepStrictEqual(await importSuccessfully(world, file, "?similar=same"), {
@@ -121,7 +124,7 @@ test("an import with `similar=same` adds a new size to an existing product whose
 });
 
 test('different goods with similar titles, such as "Part VII" and "Part VIII", are imported without being refused as typos', async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+  const world = await startWorldForTest(t);
   const file = (...rows: readonly string[]) => `name,size,price\n${rows.map((row) => `${row},9`).join("\n")}`;
   await importSuccessfully(
     world,
@@ -135,7 +138,7 @@ test('different goods with similar titles, such as "Part VII" and "Part VIII", a
 });
 
 test("an Etsy listing with a reworded title is recognised as an existing item by its description and price", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+  const world = await startWorldForTest(t);
   const file = (title: string) =>
     `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,MATERIALS,IMAGE1\n${title},Thrown by hand,9`;
   await importSuccessfully(world, file("Mug"));
@@ -146,7 +149,7 @@ test("an Etsy listing with a reworded title is recognised as an existing item by
 });
 
 test("an import recognises an existing variant even if its options are reordered or written differently, such as size 42.0 for 42", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "product,options,sku,price\nShoe,size=42; color=red,A,9");
   for (const file of [
     "product,options,price\nShoe,color=red; size=42,9",
@@ -157,8 +160,8 @@ test("an import recognises an existing variant even if its options are reordered
     assert.match(await importWarnings(world, file, "?dryRun=true"), /added beside "Shoe - 42 \/ red"/, file);
 });
 
-test("with `similar=ask`, an import refuses a likely typo of an existing item's name, even if the row has a Square product id", async (t) => {
-  const world = await startWorldForTest(t, askSimilarOptions);
+test("an import refuses a likely typo of an existing item's name, even if the row has a Square product id", async (t) => {
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,size,price\nKettel,S,2\nKettel,L,3");
   const file = "Token,Item Name,Variation Name,Price\nA,Kettle,S,2\nB,Kettle,L,3";
   assert.match(await importErrorMessage(world, file), /may be "Kettel - S"/);

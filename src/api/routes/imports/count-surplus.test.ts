@@ -1,4 +1,4 @@
-/** The law: a count that names no location leaves at most the units that it counted, or else asks or warns. */
+/** The law: a count that names no location leaves at most the units that it counted, or else is refused. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
@@ -10,10 +10,8 @@ import {
   setStockQuery,
 } from "./import.test-support.ts";
 
-const asking = { config: { importSurplus: "ask" } };
-
 test("a count without a location is refused exactly if units elsewhere would be added to it", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   for (const here of [1, 10])
     for (const north of [0, 5])
       for (const counted of [0, 10, 15]) {
@@ -33,23 +31,19 @@ test("a count without a location is refused exactly if units elsewhere would be 
 
 test("a count that is typed into an export does not silently keep held or delivered units on top", async (t) => {
   const world = await startWorldForTest(t);
-  const strict = `${setStockQuery}&refuseSurplus=true`;
   await importSuccessfully(world, "name,price,quantity\nBag,1,77");
   await world.post("/holds", { name: "Bag", quantity: 3 });
   const file = await exportItemsText(world);
-  await importSuccessfully(world, file, strict);
+  await importSuccessfully(world, file, setStockQuery);
   assert.match(
-    await importErrorMessage(world, file.replace(",1,74,", ",1,77,"), strict),
+    await importErrorMessage(world, file.replace(",1,74,", ",1,77,"), setStockQuery),
     /80 units where the file has 77/,
   );
   await importSuccessfully(world, "name,received\nBag,12", "?delivery=A");
-  assert.match(await importErrorMessage(world, file, strict), /86 units where the file has 74/);
-  assert.match(await importWarnings(world, file, setStockQuery), /86 units where the file has 74/);
+  for (const more of ["", "&refuseSurplus=true", "&refuseSurplus=false"])
+    assert.match(
+      await importErrorMessage(world, file, setStockQuery + more),
+      /86 units where the file has 74/,
+    );
   assert.equal(await importWarnings(world, file), "");
-});
-
-test("`--import-locations ask` only warns of a surplus, so that a count of `default` alone still passes", async (t) => {
-  const world = await startWorldForTest(t, { config: { importLocations: "ask" } });
-  await importSuccessfully(world, "name,price,quantity,quantity @ north\nBag,1,1,5");
-  assert.match(await importWarnings(world, "name,counted\nBag,10", setStockQuery), /keeps 5 units/);
 });

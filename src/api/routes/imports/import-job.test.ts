@@ -143,7 +143,7 @@ test("held units are deducted once from the sum of the bins, and from a count ty
   await answer(file, count);
   assert.deepEqual(await stocks(), [11, 50]);
   const exported = (await exportItemsText(world)).replace(",11,", ",9,");
-  assert.match(await importWarnings(world, exported, `${setStockQuery}&dryRun=true`), /use `bazaar count`/);
+  assert.match(await importErrorMessage(world, exported, setStockQuery), /use `bazaar count`/);
   await answer(exported, count, "job=count");
   assert.deepEqual(await stocks(), [6, 50]);
 });
@@ -157,28 +157,23 @@ test("the advice for a count in bins leads to the counted units", async (t) => {
     await importErrorMessage(world, bins, setStockQuery),
     /For a count, use `bazaar count`.* job=count/,
   );
-  assert.match(await importWarnings(world, located, `${setStockQuery}&dryRun=true`), advice);
+  assert.match(await importErrorMessage(world, located, setStockQuery), advice);
   for (const file of [bins, located]) await answer(file, count);
   assert.deepEqual(await stocks(), [13, 50]);
-  await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0");
+  await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0", "?newLocation=north");
   assert.match(await importErrorMessage(world, located, setStockQuery), advice);
   assert.doesNotMatch(await importWarnings(world, located, `${count}&dryRun=true`), /no row has/);
   const namesakes = "SKU,Name,Qty\nMUG-1,Ware,13\nCUP-1,Ware,50";
   assert.doesNotMatch(await importWarnings(world, namesakes, `${count}&dryRun=true`), /sku is added/);
   await answer(located, `${count}&column=location=`);
   assert.deepEqual(await stocks(), [13, 50]);
-  assert.match(
-    await importWarnings(world, located, `${setStockQuery}&column=location=Location`),
-    /first count 0 at each added location/,
-  );
-  await answer(located.replace(/,\d/g, ",0"), count);
-  await answer(located, `${count}&column=location=`);
+  assert.match(await importErrorMessage(world, located, `${setStockQuery}&column=location=Location`), advice);
   assert.deepEqual(await stocks(), [13, 50]);
 });
 
 test("a count keeps locations apart, and asks where their units may be the same", async (t) => {
   const { world, stocks, answer } = await openShop(t);
-  await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0");
+  await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0", "?newLocation=north");
   const north = "SKU,Location,Bin,Count\nMUG-1,north,A,6\nMUG-1,North,B,1";
   assert.match(await importErrorMessage(world, north, count), /--new-location north/);
   await answer(north, `${count}&newLocation=north`);

@@ -3,8 +3,7 @@
  * items, is a delivery or counts the stock, and which doubts stop the import with a question.
  */
 
-import type { SimilarRowMode } from "../../../features/imports/operation.ts";
-import { type importSettings, similarRowModes } from "../../../features/imports/operation.ts";
+import { similarRowModes } from "../../../features/imports/operation.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
@@ -89,7 +88,7 @@ export const importOptions = {
     queryBoolean,
   ),
   similar: parameter(
-    "What to do if a row's title nearly matches an existing item's, for example because you corrected a typo. `same` updates the existing item, `new` adds a new item, `warn` adds a new item with a warning, and `ask` refuses the file. The default is `ask` if you send `job`, or if the market runs with `--import-similar ask`. Otherwise it is `warn`.",
+    "What to do if a row's title nearly matches an existing item's, for example because you corrected a typo. `ask` refuses the file, `same` updates the existing item, and `new` adds a new item. Default: `ask`.",
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
@@ -113,11 +112,11 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "If a stock count names no location, it replaces only the stock at `default`, so units at other locations could be counted twice. If this parameter is true, Bazaar refuses such a count of an item that is stocked only at other locations. It also refuses to change the stock at `default` of an item that has units elsewhere too. For example, with 3 mugs at `default` and 5 at `north`, it refuses a count of 8, which would leave you with 13. Bazaar skips this second check if the file has a column for locations, or is a shop platform's inventory export.",
+    "If true, Bazaar refuses a stock count without a location for an item that is kept only at other locations than `default`, even if the item is sold out. This check is always on if you send `job`.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
-    "If true, Bazaar refuses a stock count that would leave an item with more units than you counted. For example, a file that names no location replaces the stock at `default`, and the item keeps its units at other locations on top of that. This check is always on if you send `job`, or if the market runs with `--import-surplus ask`.",
+    "Has no effect. Bazaar always refuses a stock count that would leave an item with more units than you counted.",
     queryBoolean,
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
@@ -153,22 +152,11 @@ function kindWithoutJob({ delivery, setStock }: ImportOptions): Job["kind"] {
   return setStock ? "edit-and-set-stock" : "edit";
 }
 
-/** Combines the parameters and the market's settings into the job, and the way in which it treats similar titles. */
-export function jobOf(
-  options: ImportOptions,
-  settings: Partial<Record<keyof typeof importSettings, "warn" | "ask" | undefined>>,
-): { readonly job: Job; readonly similar: SimilarRowMode } {
-  const canAnswer = options.job !== undefined;
-  const kind = options.job ?? kindWithoutJob(options);
-  const similar = options.similar ?? (canAnswer ? "ask" : (settings.importSimilar ?? "warn"));
-  // For each of these findings, true makes it a question that stops the import, and false makes it a warning.
-  const questionOverrides = {
-    // With `similar=same`, the import still asks about a row that cannot be matched with exactly one item.
-    "similar-title": similar === "ask" || similar === "same",
-    "renamed-location": canAnswer || settings.importLocations === "ask",
-    "count-surplus": canAnswer || settings.importSurplus === "ask" || options.refuseSurplus === true,
+export function jobOf(options: ImportOptions): Job {
+  return {
+    kind: options.job ?? kindWithoutJob(options),
+    canAnswer: options.job !== undefined,
+    includesOptionalQuestions: options.ask === true,
+    answers: options.answer ?? new Map(),
   };
-  const includesOptionalQuestions = options.ask === true;
-  const answers = options.answer ?? new Map();
-  return { job: { kind, canAnswer, questionOverrides, includesOptionalQuestions, answers }, similar };
 }

@@ -145,7 +145,7 @@ test("imported units go to the location named in their row, or else to the one i
   await importSuccessfully(world, file, "?column=location=location&location=South");
   const count = "name,location,quantity\nA,north,5\nB,north,1\nA,south,4\n";
   assert.equal((await importSuccessfully(world, count)).keptStocks, 2);
-  await importSuccessfully(world, count, "?setStock=true");
+  await importSuccessfully(world, count, "?setStock=true&newLocation=north");
   const { A, B } = await exportedCellsByItem(world);
   const stock = (south: string, north: string): object => ({
     ...{ price: "1", "quantity @ default": "0" },
@@ -284,8 +284,7 @@ test("with `requireLocation`, a count must say where the units lie of an item th
     assert.partialDeepStrictEqual((await postImport(world, file, strict)).body.error, {
       problems: [{ remedies: [{ parameter: "location", input: "location" }] }],
     });
-    const lenient = await importSuccessfully(world, file, "?setStock=true&dryRun=true");
-    assert.match(JSON.stringify(lenient.warnings), /replaces only the stock at/);
+    assert.match(await importErrorMessage(world, file, "?setStock=true"), /--location (default|north)/);
     for (const location of ["north", "default"])
       await importSuccessfully(world, file, `${strict}&location=${location}&dryRun=true`);
   }
@@ -294,12 +293,12 @@ test("with `requireLocation`, a count must say where the units lie of an item th
     assert.match(await importErrorMessage(world, withColumn(rows), strict), /Say where/);
   for (const rows of ["Tea,default,5", "Tea,north,4\nTea,Default,1"])
     assert.equal((await importSuccessfully(world, withColumn(rows), `${strict}&dryRun=true`)).changed, 1);
-  for (const file of [
-    "name,quantity\nPen,9",
-    "name,location,quantity\nTea,north,6",
-    "name,quantity @ default\nTea,1",
-  ])
-    assert.equal((await importSuccessfully(world, file, strict)).changed, 1);
+  for (const [file, answer] of [
+    ["name,quantity\nPen,9", ""],
+    ["name,location,quantity\nTea,north,6", ""],
+    ["name,quantity @ default\nTea,1", "&newLocation=default"],
+  ] as const)
+    assert.equal((await importSuccessfully(world, file, strict + answer)).changed, 1);
 });
 
 test("with `skipUnknown`, a count adds no items, and lists every row that it skips", async (t) => {

@@ -27,12 +27,6 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
-/**
- * Options for a test market whose imports ask for confirmation if a new row resembles an existing item
- * (`--import-similar ask`).
- */
-export const askSimilarOptions = { config: { importSimilar: "ask" } };
-
 export const setStockQuery = "?setStock=true";
 
 export const postImport = (world: World, body: string, query = "") =>

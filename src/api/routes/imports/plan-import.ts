@@ -14,8 +14,6 @@
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
-import { importSettings } from "../../../features/imports/operation.ts";
-import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { connectorsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
@@ -55,9 +53,8 @@ export async function planImport(
   corrections: readonly NameCorrections[] = [],
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
-  // `similar` says what to do with a new row whose name resembles an existing item's.
-  const { job, similar } = jobOf(options, readSettingValues(importSettings, context.config));
-  const { location, delivery: deliveryName, skipUnknown = false } = options;
+  const job = jobOf(options);
+  const { location, delivery: deliveryName, skipUnknown = false, similar = "ask" } = options;
   const tables = await TableReads.open(context);
   // Whether all replicas of the market support the features that came with the version `since`.
   const hasRules = (since: number): boolean => hasRulesVersion(context.replicas.rules, since);

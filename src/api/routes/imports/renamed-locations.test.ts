@@ -1,17 +1,10 @@
-/** The law: counting the same shelf under another name creates no stock unless the user was told, or has said so. */
+/** The law: counting the same shelf under another name creates no stock unless the user has said so. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import {
-  allItems,
-  importErrorMessage,
-  importSuccessfully,
-  importWarnings,
-  setStockQuery,
-} from "./import.test-support.ts";
+import { allItems, importErrorMessage, importSuccessfully, setStockQuery } from "./import.test-support.ts";
 
-const asking = { config: { importLocations: "ask" } };
 const bagAt = (location: string): string => `name,sku,price,quantity @ ${location}\nBag,B1,5,23`;
 const same = (pair: string): string => `${setStockQuery}&sameLocation=${encodeURIComponent(pair)}`;
 
@@ -25,7 +18,7 @@ const counts = {
 
 for (const [format, count] of Object.entries(counts))
   test(`a count of a renamed store is refused until the user answers: ${format}`, async (t) => {
-    const world = await startWorldForTest(t, asking);
+    const world = await startWorldForTest(t);
     const total = async (): Promise<unknown> => (await world.get("/stocks/Bag")).body.data.quantity;
     await importSuccessfully(world, bagAt("Shop location"));
     // An import that changes no stock would still add the location, which cannot be removed.
@@ -47,24 +40,23 @@ for (const [format, count] of Object.entries(counts))
   });
 
 for (const [format, count] of Object.entries(counts)) {
-  test(`the warning's advice undoes a doubled stock: ${format}`, async (t) => {
+  test(`the advice undoes a stock that a wrong answer has doubled: ${format}`, async (t) => {
     const world = await startWorldForTest(t);
     await importSuccessfully(world, bagAt("Shop"));
     const file = count("Mall", 23);
-    const warning = await importWarnings(world, file, setStockQuery);
-    const [, pair = "", heading] = /--same-location '?(\w+=\w+).* 0 under "(.*?)"/.exec(warning) ?? [];
-    assert.match(
-      await importErrorMessage(world, file, same(pair)),
-      /23 at "Mall".* 0 under "on hand @ Mall"/,
-    );
+    const pair = "Mall=Shop";
+    await importSuccessfully(world, file, `${setStockQuery}&newLocation=Mall`);
+    const advice = await importErrorMessage(world, file, same(pair));
+    const [, heading] = /23 at "Mall".* 0 under "(.*?)"/.exec(advice) ?? [];
+    assert.equal(heading, "on hand @ Mall");
     await importSuccessfully(world, `sku,${heading}\nB1,0`, setStockQuery);
     await importSuccessfully(world, file, same(pair));
     assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 23);
-    assert.match(await importWarnings(world, file, setStockQuery), /first stock at "Mall".*23 to 46/s);
+    assert.match(await importErrorMessage(world, file, setStockQuery), /first stock at "Mall"/);
   });
 
   test(`an item's first stock at an existing location needs an answer too: ${format}`, async (t) => {
-    const world = await startWorldForTest(t, asking);
+    const world = await startWorldForTest(t);
     await importSuccessfully(world, bagAt("Shop"));
     await importSuccessfully(world, "name,price,quantity @ Mall\nHat,5,2");
     assert.match(await importErrorMessage(world, count("Mall", 23), setStockQuery), /first stock at "Mall"/);
@@ -82,19 +74,21 @@ for (const [format, count] of Object.entries(counts)) {
   });
 }
 
-test("by default such a count is imported, with a warning that has each total", async (t) => {
+test("such a count is refused with each total that it would lead to", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, `${bagAt("Shop location")}\nHat,H1,5,2`);
   const file = `${counts["Shopify's rows"]("Mall", 23)}\nhat,Hat,H1,Mall,1`;
+  const { problems } = await importSuccessfully(world, file, `${setStockQuery}&dryRun=true`);
   assert.match(
-    await importWarnings(world, file, setStockQuery),
+    problems.map(({ problem }) => problem).join("\n"),
     /"Mall", and does not name "Shop location".*\n.*"Bag" goes from 23 to 46\.\n.*"Hat" goes from 2 to 3\./,
   );
-  assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 46);
+  assert.match(await importErrorMessage(world, file, setStockQuery), /count twice/);
+  assert.equal((await world.get("/stocks/Bag")).body.data.quantity, 23);
 });
 
 test("there is no question if the file counts the item at its old location, however late, or its items have no stock there", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, `${bagAt("Shop")}\nHat,H1,5,0`);
   const others = Array.from({ length: 300 }, (_, i) => `New ${i},1,Mall,1\n`).join("");
   const doubts = async (rows: string): Promise<unknown> => {
@@ -110,7 +104,7 @@ test("there is no question if the file counts the item at its old location, howe
 
 for (const old of ["default", "a=b"])
   test(`a count under another name treats held units as it does at "${old}"`, async (t) => {
-    const world = await startWorldForTest(t, asking);
+    const world = await startWorldForTest(t);
     await importSuccessfully(world, bagAt(old));
     await world.post("/holds", { name: "Bag", quantity: 3 });
     for (const [heading, free] of [
@@ -163,7 +157,7 @@ const drawnFormats: readonly [
 
 for (const [format, places, headings, write] of drawnFormats)
   test(`exactly the items that gain a location and keep an uncounted one are questioned: ${format}`, async (t) => {
-    const world = await startWorldForTest(t, asking);
+    const world = await startWorldForTest(t);
     const shelf = fc.record({
       had: fc.constantFrom(0, 4),
       cell: fc.constantFrom<Cell>("", "", "not stocked", 0, 4, 9),
@@ -212,7 +206,7 @@ for (const [format, places, headings, write] of drawnFormats)
   });
 
 test("`not stocked` removes only free units, only in a count, and adds no location", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, bagAt("Shop"));
   await world.post("/holds", { name: "Bag", quantity: 3 });
   const file =
@@ -222,26 +216,22 @@ test("`not stocked` removes only free units, only in a count, and adds no locati
   assert.partialDeepStrictEqual((await world.get("/stocks/Bag")).body.data, { quantity: 0, held: 3 });
 });
 
-test("a count without a location is told the total, and to use --location", async (t) => {
-  const [warning, refusing] = [await startWorldForTest(t), await startWorldForTest(t, asking)];
-  for (const world of [warning, refusing]) await importSuccessfully(world, bagAt("Shop"));
+test("a count without a location is told to use --location", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, bagAt("Shop"));
   const file = "sku,quantity\nB1,23";
-  assert.match(await importWarnings(warning, file, setStockQuery), /--location Shop.*from 23 to 46/s);
-  assert.match(await importErrorMessage(refusing, file, setStockQuery), /--location Shop/);
-  const confirmed = await importSuccessfully(refusing, file, `${same("default=default")}&dryRun=true`);
+  assert.match(await importErrorMessage(world, file, setStockQuery), /--location Shop/);
+  const confirmed = await importSuccessfully(world, file, `${same("default=default")}&dryRun=true`);
   assert.partialDeepStrictEqual(confirmed, { changed: 1, problemCount: 0 });
   for (const [at, changed] of [
     ["Shop", 0],
     ["default", 1],
   ])
-    assert.equal(
-      (await importSuccessfully(refusing, file, `${setStockQuery}&location=${at}`)).changed,
-      changed,
-    );
+    assert.equal((await importSuccessfully(world, file, `${setStockQuery}&location=${at}`)).changed, changed);
 });
 
 test("a count without a location is asked about a store that has sold out, whose next count would double it", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, bagAt("Shop"));
   await world.post("/orders", { name: "Bag", quantity: 23, type: "buy" });
   const file = "sku,quantity\nB1,20";
@@ -252,7 +242,7 @@ test("a count without a location is asked about a store that has sold out, whose
 });
 
 test("a sold-out store is not advised while another has stock, nor asked about if the item has lain at default", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   const headings = "name,price,quantity @ default,quantity @ Fair,quantity @ Shop";
   await importSuccessfully(world, `${headings}\nHat,5,,2,\nBag,5,,2,20\nCap,5,1,2,`);
   for (const name of ["Hat", "Bag", "Cap"])
@@ -266,7 +256,7 @@ test("a sold-out store is not advised while another has stock, nor asked about i
 });
 
 test("rows that differ in an ignored column of stores are told to select it", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, bagAt("Shop"));
   const file = "sku,Store,quantity\nB1,Shop,2\nB1,Mall,3";
   assert.match(await importErrorMessage(world, file), /--column location="?Store/);
@@ -288,7 +278,7 @@ test("an unusable answer is refused", async (t) => {
 });
 
 test("a store's new name may stand in a column, or in the parameter `location`", async (t) => {
-  const world = await startWorldForTest(t, asking);
+  const world = await startWorldForTest(t);
   await importSuccessfully(world, bagAt("Shop"));
   for (const [file, query, total] of [
     ["sku,location,counted\nB1,Mall,19", "", 19],

@@ -12,7 +12,6 @@ import {
 import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import {
   allItems,
-  askSimilarOptions,
   exportItemsText,
   type Item,
   importErrorMessage,
@@ -140,7 +139,7 @@ test("re-importing a shop's file with fewer rows, a corrected title or a new var
     await t.test(
       `re-importing a file in the format ${format.name} duplicates no items (headings: ${format.headings.slice(0, 30)})`,
       async (t) => {
-        const world = await startWorldForTest(t, askSimilarOptions);
+        const world = await startWorldForTest(t);
         const sample = renderShopFile(format, [
           { product: 1, id: 2, title: "A", size: "", sku: "a", units: 1 },
         ]);
