@@ -135,7 +135,7 @@ export class Shop {
   async fill(): Promise<void> {
     await this.data("PATCH /item-defaults", { requiresShipping: true });
     const row = (i: number): string => `Item ${i},SKU-${i},10.00,${plenty}`;
-    await this.data("POST /items/import", table("name,sku,price,quantity", this.itemCount, row));
+    await this.data("POST /items/import?similar=new", table("name,sku,price,quantity", this.itemCount, row));
     const size = this.scaled(1_000);
     for (let batch = 0; batch < 200; batch++)
       await this.place(times(size, (i) => this.smallOrder(batch * size + i)));
