@@ -215,6 +215,8 @@ export class ByteReader {
   readonly #bytes: Uint8Array;
   #offset: number;
   readonly #end: number;
+  /** If set, the codecs of personal data return placeholders. */
+  masksPersonalData = false;
 
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length) {
     this.#bytes = bytes;

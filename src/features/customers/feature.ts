@@ -9,7 +9,7 @@ import { customerErased } from "../../market/changes/erased-rows.ts";
 import { paymentErased } from "../../market/changes/event-changes.ts";
 import { affectsNoItems, command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
-import { text } from "../../market/values/field-codecs.ts";
+import { personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { balancesSince, connectorsSince, journalSince } from "../../market/versions.ts";
@@ -39,7 +39,7 @@ const forgetCustomerCommand = command({
   },
   from: "frontend",
   body: {
-    customer: text("a customer"),
+    customer: personalText("a customer"),
     orders: list(varint<OrderNumber>(), 0, requestLimits.erasedRows, "a number of orders"),
     /** The positions of the journal rows from which to erase the customer. */
     changes: list(varint<Position>(), 0, requestLimits.erasedRows, "a number of changes"),

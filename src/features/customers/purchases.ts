@@ -12,7 +12,7 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { type Table, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
-import { existingItemId, text } from "../../market/values/field-codecs.ts";
+import { existingItemId, personalText, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { connectorsSince, customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
 import { type LimitKey, limitSubjectsOf, limitUsagePerUnit } from "./limit-subjects.ts";
@@ -49,7 +49,7 @@ export const customerRules = defineRuleSet(
 
 const countFields = {
   /** The customer, in the form that `customerId` returns. */
-  customer: text("a customer"),
+  customer: personalText("a customer"),
   units: integer(1, Number.MAX_SAFE_INTEGER, "a number of units"),
 };
 

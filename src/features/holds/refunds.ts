@@ -11,7 +11,7 @@ import { affectsAllItems, command, loadsNothing } from "../../market/core/comman
 import type { IrreversibleChange } from "../../market/core/feature.ts";
 import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
-import { text } from "../../market/values/field-codecs.ts";
+import { personalText } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { hasFinalOutcome } from "./payment-outcomes.ts";
@@ -40,7 +40,7 @@ export const refundDue = keyedByHold(
   }),
 );
 
-const paymentReference = record("a payment", { payment: optional(1, text("a reference")) });
+const paymentReference = record("a payment", { payment: optional(1, personalText("a reference")) });
 
 /**
  * Encodes a hold together with a payment's reference. The reference is part of the hold's row, so that erasing the
@@ -149,7 +149,7 @@ export const keepRefund = command({
     refunded: holdRow,
     /** The payment and its reference, from a `payment-refused` change that the restore dropped. */
     refused: optional(1, refusedPayment),
-    reference: optional(2, text("a reference")),
+    reference: optional(2, personalText("a reference")),
   },
   problem: ({ refunded: { end, marks }, refused }) =>
     end === undefined ||

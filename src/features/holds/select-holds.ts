@@ -3,16 +3,16 @@ import { list, optional, type RecordOf } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
-import { hash, itemName, text } from "../../market/values/field-codecs.ts";
+import { hash, itemName, personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { type HoldRow, holdsTable } from "./tables.ts";
 
 /** A hold must match all given conditions. */
 export const holdFilter = {
   /** Matches any spelling of the customer's name (market/values/customer-key.ts). */
-  customer: optional(1, text("a customer")),
+  customer: optional(1, personalText("a customer")),
   /** Matches only this exact spelling of the customer's name. It is an alternative to `customer`. */
-  buyer: optional(2, text("a buyer")),
+  buyer: optional(2, personalText("a buyer")),
   /** Matches holds with units of this item, including units inside bundles. */
   name: optional(4, itemName),
   ids: optional(8, list(hash, 1, requestLimits.pageMax, "a number of holds")),

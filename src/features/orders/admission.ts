@@ -3,7 +3,7 @@
  * from the signed ticket that the waiting room gave to the buyer, after verifying the signature.
  */
 import { type CodecValue, integer, record } from "../../lib/codec.ts";
-import { hash, text } from "../../market/values/field-codecs.ts";
+import { hash, personalText } from "../../market/values/field-codecs.ts";
 
 export const lotBits = 52;
 /**
@@ -15,7 +15,7 @@ export const arrivalMax = 2 ** 25 - 2;
 export const admission = record("an admission", {
   /** The random value that identifies the sale for which this admission is valid. */
   sale: hash,
-  customer: text("a customer"),
+  customer: personalText("a customer"),
   arrival: integer(0, arrivalMax, "an arrival"),
   /**
    * The buyer's lottery number, derived from the sale's seed and the customer. It also serves as the customer's

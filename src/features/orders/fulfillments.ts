@@ -25,7 +25,7 @@ import {
   pickedParts,
 } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
-import { lineIndex, text } from "../../market/values/field-codecs.ts";
+import { lineIndex, personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { balancesSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
@@ -106,7 +106,7 @@ export function linesToShip(state: OrderState, request: Shipment) {
   );
 }
 
-const trackingField = optional(2, text("a tracking text"));
+const trackingField = optional(2, personalText("a tracking text"));
 const unknownFulfillment = refusal("fulfillment-not-found", 212, {});
 
 const fulfillCommand = command({

@@ -20,7 +20,7 @@ import { putRow, recordChange } from "../../market/state/transaction.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
-import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
+import { existingItemId, hash, orderFields, personalText } from "../../market/values/field-codecs.ts";
 import { singleItemWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { checkBuyerUnitLimit } from "../access/buyer-rules.ts";
@@ -89,7 +89,7 @@ const joinCommand = command({
   body: {
     item: itemReference(1, 2),
     quantity: entryFields.quantity,
-    customer: text("a customer"),
+    customer: personalText("a customer"),
     reference: orderFields.reference,
     hold: excludeFromRetryHash(hash),
     ticks: excludeFromRetryHash(entryFields.ticks),

@@ -8,7 +8,7 @@ import { isOnSale } from "../../market/items/bundle-terms.ts";
 import { stocksTakenPerUnit } from "../../market/items/item-stock.ts";
 import { itemWithId, type Market, resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
-import { hash, itemName, text } from "../../market/values/field-codecs.ts";
+import { hash, itemName, personalText } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
 import { holdRow } from "../holds/tables.ts";
 import { waitlistedItemsUsing } from "./offers.ts";
@@ -131,8 +131,8 @@ const entryQuery = query({
  */
 export const entryFilter = {
   name: optional(1, itemName),
-  customer: optional(2, text("a customer")),
-  buyer: optional(4, text("a buyer")),
+  customer: optional(2, personalText("a customer")),
+  buyer: optional(4, personalText("a buyer")),
   after: varint(),
   limit: varint(),
 };

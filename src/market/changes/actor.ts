@@ -14,7 +14,7 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
-import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
+import { commandPosition, orderFields, personalText, text } from "../values/field-codecs.ts";
 import { type ChangeRow, change } from "./change.ts";
 
 /** The API key that sent a command. `id` is 0 for a credential that the market does not store. */
@@ -26,8 +26,8 @@ const carriedFrom = optional(8, varint<Position>());
 export const actor = record("an actor", {
   key: optional(1, actingKey),
   /** The buyer who sent the command, if any. The buyer's token was signed with the API key in `key`. */
-  buyer: optional(2, text("a buyer")),
-  note: optional(4, text("a note")),
+  buyer: optional(2, personalText("a buyer")),
+  note: optional(4, personalText("a note")),
   carriedFrom,
 });
 export type Actor = CodecValue<typeof actor>;

@@ -11,7 +11,7 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { existingItemId, lineIndex, text } from "../values/field-codecs.ts";
+import { existingItemId, lineIndex, personalText, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { allocationsSince, correctionsSince, integritySince } from "../versions.ts";
@@ -85,7 +85,7 @@ export const orderDetails = checked(
     /** The metadata as it was when the order was placed. */
     metadata: optional(2, metadata),
     /** The hold's reference, if the confirmation gave the order a different reference. */
-    holdReference: optional(4, text("a reference")),
+    holdReference: optional(4, personalText("a reference")),
     /**
      * Set if this order comes from an exchange. `of` is the original order, whose returned units paid `creditMinor`
      * towards this one.

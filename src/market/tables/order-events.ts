@@ -18,7 +18,7 @@ import {
 } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { locationName } from "../items/item-stock.ts";
-import { existingItemId, lineIndex, orderFields, quantity, text } from "../values/field-codecs.ts";
+import { existingItemId, lineIndex, orderFields, personalText, quantity } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import { allocation, paidElsewhereField } from "./refund-allocation.ts";
@@ -47,14 +47,14 @@ export const pickedParts = list(
 export type PickedParts = CodecValue<typeof pickedParts>;
 
 /** The idempotency key under which a payout program's transfer may be on its way to the provider. */
-export const transferKeyField = optional(64, text("a transfer's key"));
+export const transferKeyField = optional(64, personalText("a transfer's key"));
 
 /** The personal data of an order event. Erasing the customer removes every field except the position. */
 const personalEventFields = record("an event's texts", {
   position: varint<Position>(),
   customer: orderFields.customer,
   reference: orderFields.reference,
-  tracking: optional(1, text("a tracking text")),
+  tracking: optional(1, personalText("a tracking text")),
   /** The order's whole metadata after a change. */
   metadata: optional(2, metadata),
   /** It contains a payment's id. */

@@ -11,6 +11,7 @@ import { bytes, type Codec, checked, either, integer, optional, string, varint }
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
 import { exceedsNameLength, textProblem } from "./names.ts";
+import { maskedText, personal } from "./personal-data.ts";
 import { requestLimits } from "./request-limits.ts";
 
 /** A codec for a string with the same length limit as names. `what` describes the value in error messages. */
@@ -24,6 +25,9 @@ export function text(what: string): Codec<string> {
     },
   };
 }
+
+/** A `text` that may identify a person, and that an erasure removes. */
+export const personalText = (what: string): Codec<string> => personal(text(what), () => maskedText);
 
 /**
  * A codec for a text that is stored in an item, such as its title. Decoding applies the same checks as for a market
@@ -70,8 +74,8 @@ export const orderFields = {
   side: either(1, "buy", "sell"),
   /** Whether the request named a single item or a list of lines. The reply has the same shape. */
   shape: either(2, "single", "lines"),
-  reference: optional(4, text("a reference")),
-  customer: optional(8, text("a customer")),
+  reference: optional(4, personalText("a reference")),
+  customer: optional(8, personalText("a customer")),
 } as const;
 
 /**

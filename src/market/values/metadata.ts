@@ -3,6 +3,7 @@
  * metadata has one encoding.
  */
 import { type CodecValue, checked, list, nullable, record, string } from "../../lib/codec.ts";
+import { maskedText, personal } from "./personal-data.ts";
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
 
@@ -42,19 +43,29 @@ export function metadataProblem(pairs: MetadataChange): string | undefined {
   return undefined;
 }
 
-export const metadata = checked(list(metadataPair, 1, metadataLimits.keys, "a number of keys"), (pairs) => {
-  const problem = metadataProblem(pairs);
-  return problem && `metadata ${problem}`;
-});
+/** The shop chooses the keys too, so they may be as personal as the values. */
+const maskPairs = (pairs: MetadataChange): Metadata =>
+  pairs.map(() => ({ key: maskedText, value: maskedText }));
 
-export const metadataChange = checked(
-  list(
-    record("a change of metadata", { key: string, value: nullable(string) }),
-    0,
-    metadataLimits.keys,
-    "a number of keys",
+export const metadata = personal<Metadata>(
+  checked(list(metadataPair, 1, metadataLimits.keys, "a number of keys"), (pairs) => {
+    const problem = metadataProblem(pairs);
+    return problem && `metadata ${problem}`;
+  }),
+  maskPairs,
+);
+
+export const metadataChange = personal<MetadataChange>(
+  checked(
+    list(
+      record("a change of metadata", { key: string, value: nullable(string) }),
+      0,
+      metadataLimits.keys,
+      "a number of keys",
+    ),
+    metadataProblem,
   ),
-  metadataProblem,
+  maskPairs,
 );
 
 /** Applies a patch to metadata. Returns undefined if no key is left. The result may exceed the limits. */
