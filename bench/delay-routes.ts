@@ -204,7 +204,7 @@ const orderCases = [
   delayCase("POST /customers/forget", "20,000 orders", async (shop) => async () => {
     let erased = 0;
     for (let next: string | undefined = "0"; next !== undefined; ) {
-      const body: object = { customer: regularCustomer, after: next };
+      const body: object = { customer: regularCustomer, after: next, force: true };
       const reply = await shop.data<{ orders: number; next?: string }>("POST /customers/forget", body);
       [erased, next] = [erased + reply.orders, reply.next];
     }
@@ -368,7 +368,7 @@ export const growingCases: readonly DelayCase[] = [
   requestCase(
     "POST /customers/forget",
     "orders of 1,000 parts",
-    after("largeOrders", { body: { customer: "kits" } }),
+    after("largeOrders", { body: { customer: "kits", force: true } }),
   ),
   requestCase("POST /orders", "1,000 parts, beside 10,000 waiting lists", async (shop) => {
     await shop.manyWaitingLists();

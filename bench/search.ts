@@ -122,7 +122,7 @@ async function searchCustomerOrders(market: Market, n: number): Promise<void> {
 async function eraseCustomer(market: Market, n: number): Promise<void> {
   let erased = 0;
   for (let after: string | undefined = "0"; after !== undefined; ) {
-    const body: object = { customer: buyerEmail(n), after };
+    const body: object = { customer: buyerEmail(n), after, force: true };
     const { data } = await requestJson<{ orders: number; next?: string }>(market, "/customers/forget", body);
     [erased, after] = [erased + data.orders, data.next];
   }

@@ -45,7 +45,7 @@ async function addOrderEvents(shop: Shop, checkouts: number): Promise<History> {
     const { customer } = await shop.data(`GET /orders/${i * oneIn.erasure + 1}`);
     // An order has no customer if an earlier order had the same one.
     for (let after: unknown = customer && "0"; after; )
-      after = (await shop.data("POST /customers/forget", { customer, after })).next;
+      after = (await shop.data("POST /customers/forget", { customer, after, force: true })).next;
   }
   return { orders: await countOrders(shop.market), parcels, refunds, cashPayments, erasures };
 }

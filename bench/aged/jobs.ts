@@ -184,7 +184,7 @@ export const jobs: readonly Job[] = [
       const page = await shop.data<readonly Data[]>(`GET /orders?before=${Math.floor(orders / 3)}`);
       const { number, customer } =
         page.find((order) => order.customer) ?? assert.fail("no order has a customer");
-      await runSubcommand(market.data, "forget-customer", `${customer}`);
+      await runSubcommand(market.data, "forget-customer", `${customer}`, "--force");
       assert.doesNotMatch(await shop.text(`GET /orders/${number}`), /shop\.example/);
     },
   },

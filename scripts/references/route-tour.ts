@@ -152,6 +152,7 @@ async function tourAccess(call: Call): Promise<void> {
   await call("GET /access");
   await call("PATCH /access", { unitsPerBuyer: 4 });
   await call("GET /caller");
+  await call(`POST /orders/${(await call("GET /orders?customer=ben"))[0]?.number}/fulfillments`, {});
   await call("POST /customers/forget", { customer: "ben" });
 }
 

@@ -716,15 +716,18 @@ export class BazaarClient {
 
   /**
    * Erase a customer's name, references and metadata from their orders and holds. The call is safe to repeat. To erase
-   * an order or a hold that has no customer, pass `{ order }` or `{ hold }`. See `POST /customers/forget`.
+   * an order or a hold that has no customer, pass `{ order }` or `{ hold }`. It is refused as `orders-unfinished` while
+   * an order is not yet shipped or a refund may be unpaid, unless you pass `force`. See `POST /customers/forget`.
    */
   async forgetCustomer(
     customer: string | { readonly order: number } | { readonly hold: string },
+    { force = false }: { readonly force?: boolean } = {},
   ): Promise<T.ForgetResult> {
     let orders = 0;
     const unshipped: number[] = [];
     for (let after = "0"; ; ) {
-      const wish = { ...(typeof customer === "object" ? customer : { customer }), after };
+      // `force` is sent even if false, so that a front-end that would erase without a check refuses the request.
+      const wish = { ...(typeof customer === "object" ? customer : { customer }), after, force };
       const part = await this.#api.change(
         "POST",
         "/customers/forget",

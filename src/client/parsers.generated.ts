@@ -1672,6 +1672,15 @@ export function parsePaymentRefused(value: unknown) {
   };
 }
 
+export function parseOrdersUnfinishedError_orders(value: unknown) {
+  const from = f.fields(value, "OrdersUnfinishedError.orders");
+  return {
+    number: f.number(from, "number"),
+    unshipped: f.flag(from, "unshipped"),
+    unpaidRefund: f.flag(from, "unpaidRefund"),
+  };
+}
+
 export const optionalOfFileRefusedError_problems_choices = {
   units: f.number,
 };
@@ -1821,6 +1830,7 @@ export const refusalDetails = {
   "hold-cannot-grow": { parsers: {secondsLeft: f.number}, required: ["secondsLeft"] },
   "hold-too-large": { parsers: {requested: f.number, available: f.number}, required: ["requested","available"] },
   "too-many-holds": { parsers: {}, required: [] },
+  "orders-unfinished": { parsers: {orders: f.each(f.nested(parseOrdersUnfinishedError_orders))}, required: ["orders"] },
   "delivery-name-taken": { parsers: {delivery: f.text, units: f.number}, required: ["delivery","units"] },
   "import-in-progress": { parsers: {}, required: [] },
   "import-dropped": { parsers: {}, required: [] },

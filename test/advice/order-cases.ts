@@ -35,6 +35,15 @@ export const orderCases: Cases = {
     await a.refused(/There is no order 999999/, { customer: undefined, order: 999_999 });
     await a.retry({ order: (await a.ok("POST /orders", a.units(1))).number });
   },
+  "orders-unfinished": async (a) => {
+    const { number } = await a.ok("POST /orders", { ...a.units(1), customer: a.name });
+    await a.refused(/Ship or cancel these orders/);
+    await a.ok(`POST /orders/${number}/cancel`);
+    await a.refused(/settle the purchase by hand/);
+    const { version } = await a.ok(`GET /orders/${number}/purchase`);
+    await a.ok(`POST /orders/${number}/purchase/settle`, { version });
+    await a.retry();
+  },
   "order-not-found": wrongParameter(999_999, /There is no order 999999/),
   "already-cancelled on refunds": async (a) => {
     await a.order("cancel");
@@ -79,7 +88,7 @@ export const orderCases: Cases = {
     (a, field) => ({ [field]: a.name }),
   ),
   "order-erased": async (a) => {
-    await a.ok("POST /customers/forget", { customer: a.name });
+    await a.ok("POST /customers/forget", { customer: a.name, force: true });
     await a.refused(/settle the purchase by hand/);
     await a.order("purchase/settle", { version: (await a.ok("GET /orders/:number/purchase")).version });
   },

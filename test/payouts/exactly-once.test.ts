@@ -292,7 +292,7 @@ test("payouts pay nothing twice, and report all that they do not pay", async (t)
         assert.equal(await assertSettles(market, staff), "settled");
       }
       if (afterErasure === null) return;
-      await ok("POST /customers/forget", { customer });
+      await ok("POST /customers/forget", { customer, force: true });
       await staff.perform(afterErasure);
       const transfers = books.transfers.length;
       const { outcome } = await market.payOut(present(orders.at(-1), "an order"), books.api());

@@ -196,6 +196,7 @@ export class TruePurchase {
   async erase(): Promise<void> {
     const result = await this.shop.market.forgetCustomer(
       this.isErased ? { order: this.number } : this.customer,
+      { force: true },
     );
     assert.equal(result.kind, "forgotten");
     [this.isErased, this.needsHand] = [true, true];

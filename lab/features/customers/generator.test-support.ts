@@ -10,8 +10,8 @@ import { orderNumber, position } from "../../../src/lib/units.ts";
 import type { CommandGenerator } from "../generator.test-support.ts";
 
 const forgetCommand = fc
-  .tuple(fc.constantFrom("Ann", "Bob", ""), fc.boolean())
-  .map(([customer, sharedNotes]): CommandOf<"forget-customer"> => {
+  .tuple(fc.constantFrom("Ann", "Bob", ""), fc.boolean(), fc.boolean())
+  .map(([customer, sharedNotes, isConditional]): CommandOf<"forget-customer"> => {
     const orders = Array.from({ length: 9 }, (_, number) => orderNumber(number));
     const changes = Array.from({ length: 40 }, (_, at) => position(at + 1));
     return {
@@ -20,6 +20,7 @@ const forgetCommand = fc
       orders,
       changes,
       ...(sharedNotes && { sharedNotes }),
+      ...(isConditional && { ifFinished: { linkedOrders: [orderNumber(9)] } }),
       ...(customer === "" && { ownerless: changes }),
     };
   });

@@ -4,6 +4,7 @@ import type { ItemDefinition } from "../../../src/market/definition/definition.t
 import type { Clients } from "../../sim/market/clients.ts";
 import { replyPosition } from "../../sim/market/retried-write.ts";
 import { jsonRequest } from "../../sim/market/writes.ts";
+import type { FeedChange } from "./model-record.ts";
 import { requestJson, sendUntilAnswered } from "./requests.ts";
 
 export const pennant: ItemDefinition = { name: "Pennant", priceMinor: 900, quantity: 40 };
@@ -11,8 +12,8 @@ export const pennant: ItemDefinition = { name: "Pennant", priceMinor: 900, quant
 const clientId = 7_000_000;
 const holdSeconds = 1_800;
 
-/** Holds a pennant, and releases or buys it. Most orders are cancelled, so that the stock lasts. */
-export async function checkOut(clients: Clients, customer: string): Promise<void> {
+/** Holds a pennant, and releases or buys it. Resolves to the number of the order, if there is one. */
+export async function checkOut(clients: Clients, customer: string): Promise<number | undefined> {
   const { schedule } = clients;
   const basket = {
     lines: [{ name: pennant.name, quantity: 1 }],
@@ -22,17 +23,21 @@ export async function checkOut(clients: Clients, customer: string): Promise<void
     expiresIn: holdSeconds,
   };
   const held = await sendUntilAnswered(clients, jsonRequest("POST", "/holds", basket), "insufficient-stock");
-  if (held === undefined) return;
+  if (held === undefined) return undefined;
   const path = `/holds/${JSON.parse(held.body).data.id}`;
   if (schedule.chance(0.2)) {
     await requestJson(clients, { method: "DELETE", url: path });
-    return;
+    return undefined;
   }
   const number = await sendRecorded(clients, "order", `${path}/confirm`);
   if (schedule.chance(0.4))
     await requestJson(clients, jsonRequest("PATCH", `/orders/${number}`, { metadata: { bell: customer } }));
-  if (schedule.chance(0.8)) await sendRecorded(clients, "cancel", `/orders/${number}/cancel`);
+  return number;
 }
+
+/** Nobody pays the refund, so the customer can then be erased only by force. */
+export const cancel = (clients: Clients, number: number): Promise<number> =>
+  sendRecorded(clients, "cancel", `/orders/${number}/cancel`);
 
 /** Records the operation for the general checkers, which must explain every order. Resolves to the order's number. */
 async function sendRecorded(clients: Clients, op: "order" | "cancel", path: string): Promise<number> {
@@ -51,8 +56,33 @@ async function sendRecorded(clients: Clients, op: "order" | "cancel", path: stri
   return number;
 }
 
-export async function erase(clients: Clients, customer: string, after?: string): Promise<void> {
-  const request = jsonRequest("POST", "/customers/forget", { customer, after });
-  const { data } = await requestJson<{ readonly next?: string }>(clients, request);
-  if (data.next !== undefined) await erase(clients, customer, data.next);
+/** Resolves to false if the market refuses because of an unfinished order. */
+export async function erase(
+  clients: Clients,
+  customer: string,
+  force: boolean,
+  after?: string,
+): Promise<boolean> {
+  const request = jsonRequest("POST", "/customers/forget", { customer, after, force });
+  const reply = await sendUntilAnswered(clients, request, force ? undefined : "orders-unfinished");
+  if (reply === undefined) return false;
+  const { next } = JSON.parse(reply.body).data;
+  return next === undefined || erase(clients, customer, force, next);
+}
+
+/** Returns an order that lost its texts although its refund was due, unless it is among the `forced` ones. */
+export function findErasedDebt(
+  feed: readonly FeedChange[],
+  forced: ReadonlySet<number | undefined>,
+): number | undefined {
+  const cancelled = new Set<number | undefined>();
+  for (const { kind, order, orders = [] } of feed) {
+    if (kind === "order-cancelled") cancelled.add(order?.number);
+    const found =
+      kind === "customer-erased"
+        ? orders.find((each) => cancelled.has(each) && !forced.has(each))
+        : undefined;
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }

@@ -74,6 +74,12 @@ const deliveryMutants: MutantTable = {
     from: "hasPersonalData(change) ||",
     to: "",
   },
+  "erasure-ignores-refunds": {
+    rule: "a customer whose refund is due is erased only by force",
+    file: "features/customers/unfinished-orders.ts",
+    from: "unshipped || unpaidRefund ?",
+    to: "unshipped ?",
+  },
   "webhook-erasure-overtakes": {
     rule: "an erasure waits for the requests in flight",
     file: "api/routes/webhooks/delivery.ts",

@@ -10,7 +10,7 @@ import type { Machine } from "../../sim/machines/machine.ts";
 import type { Participant, Simulation, SimulationContext } from "../../sim/market/simulated-feature.ts";
 import { webhookRequestWatchers } from "../../sim/modules/receiver-pool.ts";
 import { operatorToken } from "../waiting-room/storefront.ts";
-import { checkOut, erase, pennant } from "./customers.ts";
+import { cancel, checkOut, erase, findErasedDebt, pennant } from "./customers.ts";
 import { findDeliveryViolation } from "./model-deliveries.ts";
 import type { SentRequest, WebhookOptions } from "./model-record.ts";
 import { Operator } from "./operator.ts";
@@ -26,6 +26,10 @@ const senderFaultChance = 0.003;
 const firstReceiverPort = 9_000;
 const customerPauseMsMax = 1_500;
 const erasureChance = 0.7;
+/** Most orders are cancelled, so that the stock lasts. */
+const cancellationChance = 0.8;
+/** How often an erasure begins while the cancellation is on its way. */
+const raceChance = 0.3;
 
 const filters: readonly WebhookOptions[] = [
   { types: ["order.placed"] },
@@ -54,6 +58,8 @@ class WebhookParticipant implements Participant {
   readonly #context: SimulationContext<WebhookSituation>;
   readonly #operators: readonly Operator[];
   readonly #erasedMs = new Map<string, number>();
+  /** The orders of the customers who were erased by force. */
+  readonly #forced = new Set<number | undefined>();
   #customerCount = 0;
 
   constructor(context: SimulationContext<WebhookSituation>) {
@@ -82,6 +88,8 @@ class WebhookParticipant implements Participant {
     // Holds may still expire, so the feed is read after the last request that is judged.
     const webhooks = this.#operators.map(({ name, record }) => ({ name, record }));
     const feed = await readFeed(this.#context.clients);
+    const debt = findErasedDebt(feed, this.#forced);
+    assert(debt === undefined, () => `order ${debt} was erased without force, although its refund was due`);
     for (const { name, record } of webhooks) {
       const violation = findDeliveryViolation(record, feed, this.#erasedMs);
       assert(violation === undefined, () => `${name}: ${violation}`);
@@ -93,10 +101,22 @@ class WebhookParticipant implements Participant {
     const { schedule, http } = clients;
     while (!clients.isStopped) {
       const customer = `erasable-${++this.#customerCount}`;
-      await checkOut(clients, customer);
-      await http.wait(schedule.random() * customerPauseMsMax);
-      if (!schedule.chance(erasureChance)) continue;
-      await erase(clients, customer);
+      const order = await checkOut(clients, customer);
+      const isCancelled = order !== undefined && schedule.chance(cancellationChance);
+      const cancellation = isCancelled && cancel(clients, order);
+      const isErased = schedule.chance(erasureChance);
+      if (!isErased || !schedule.chance(raceChance)) {
+        await cancellation;
+        await http.wait(schedule.random() * customerPauseMsMax);
+      }
+      if (!isErased) continue;
+      const [isAccepted] = await Promise.all([erase(clients, customer, false), cancellation]);
+      if (!isAccepted) {
+        assert(isCancelled, () => `the erasure of ${customer} was refused, although nothing was due`);
+        reached("an erasure was refused for a refund");
+        this.#forced.add(order);
+        await erase(clients, customer, true);
+      }
       this.#erasedMs.set(customer, schedule.now);
       reached("a customer was erased beside webhooks");
     }

@@ -9,6 +9,7 @@ export const situations = [
   "another front-end took over a webhook",
   "a change was accepted twice",
   "a customer was erased beside webhooks",
+  "an erasure was refused for a refund",
 ] as const;
 
 export type WebhookSituation = (typeof situations)[number];

@@ -4,12 +4,7 @@
  */
 
 import type { customerSubcommands } from "../../features/customers/subcommands.ts";
-import {
-  CommandFailure,
-  type ExitCode,
-  exitCodes,
-  usageFailure,
-} from "../../lib/command-line/command-failure.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { FlagValues } from "../../lib/command-line/flags.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { requestJsonAsOperator } from "../../processes/supervisor/control/running-market.ts";
@@ -35,23 +30,14 @@ async function purchaseFilter(
   return number === undefined ? undefined : { order: `${number}` };
 }
 
-/**
- * Names the open refunds while their references are still known. With `--if-settled`, they prevent the erasure. A
- * purchase that is only unpaid gets a warning.
- */
-async function checkRefunds(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
+/** Names the open refunds and unpaid purchases while their references are still known. The market decides what they prevent. */
+async function reportOpenMoney(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
   const filter = await purchaseFilter(flags, customer);
   const found = filter ? await findOpenRefunds(flags.data, filter) : [];
   const open = found?.filter(({ need }) => need);
-  const lines = open?.map(describeOpenRefund) ?? ["This market is too old to list its open refunds."];
-  if (flags["if-settled"] && lines.length > 0)
-    throw new CommandFailure(exitCodes.failure, "Nothing was erased, because refunds may be unpaid.", [
-      ...lines,
-      "Settle them as docs/payouts.md says, or leave out --if-settled.",
-    ]);
   if (open?.length && !flags.json)
     console.error(
-      `${lines.join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
+      `${open.map(describeOpenRefund).join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
     );
   for (const unpaid of found?.filter(({ need }) => !need) ?? [])
     console.error(
@@ -61,9 +47,11 @@ async function checkRefunds(flags: Flags, customer: string | undefined): Promise
 }
 
 export async function run(flags: Flags, [customer]: readonly string[]): Promise<ExitCode> {
-  const { order, hold } = flags;
+  const { order, hold, force } = flags;
   if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
     throw usageFailure("`forget-customer` needs exactly one of CUSTOMER, --order and --hold.");
+  if (force && flags["if-settled"])
+    throw usageFailure("--force contradicts --if-settled. Leave one of them out.");
   const active: readonly { readonly id: string }[] =
     customer && !flags.json
       ? await requestJsonAsOperator(
@@ -72,16 +60,21 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
           "Nothing was erased. Run the command again.",
         )
       : [];
-  const openRefunds = await checkRefunds(flags, customer);
+  const openRefunds = await reportOpenMoney(flags, customer);
   let orders = 0;
   const unshipped: number[] = [];
   let after: string | undefined = "0";
   while (after !== undefined) {
-    const request = { method: "POST", path: "customers/forget", body: { customer, order, hold, after } };
+    // `force` is sent even if false, so that a front-end that would erase without a check refuses the request.
+    const request = {
+      method: "POST",
+      path: "customers/forget",
+      body: { customer, order, hold, after, force },
+    };
     const data: ErasureReply = await requestJsonAsOperator(
       flags.data,
       request,
-      "Run the command again to erase the rest.",
+      `Run the command again to finish the erasure.${force ? "" : " To erase despite unshipped orders and unpaid refunds, add --force."}`,
     );
     orders += data.orders;
     unshipped.push(...(data.unshipped ?? []));

@@ -3,7 +3,7 @@
  * personal data on request.
  */
 
-import { constant, list, optional, type ValueOf, varint } from "../../lib/codec.ts";
+import { constant, list, optional, record, type ValueOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { customerErased } from "../../market/changes/erased-rows.ts";
 import { paymentErased } from "../../market/changes/event-changes.ts";
@@ -12,7 +12,7 @@ import type { Feature } from "../../market/core/feature.ts";
 import { personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { balancesSince, connectorsSince, journalSince } from "../../market/versions.ts";
+import { balancesSince, connectorsSince, journalSince, safeDefaultsSince } from "../../market/versions.ts";
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
@@ -23,18 +23,29 @@ import {
   purchasesTable,
 } from "./purchases.ts";
 import { customerSubcommands } from "./subcommands.ts";
+import { ordersUnfinished } from "./unfinished-orders.ts";
 
 const forgetCustomerCommand = command({
   kind: "forget-customer",
   code: 19,
-  since: ({ sharedNotes, ownerless }) =>
-    ownerless ? connectorsSince : sharedNotes ? balancesSince : journalSince,
+  since({ sharedNotes, ownerless, ifFinished }) {
+    if (ifFinished) return safeDefaultsSince;
+    return ownerless ? connectorsSince : sharedNotes ? balancesSince : journalSince;
+  },
   later: {
     code: 142,
     body: {
       sharedNotes: optional(1, constant(true)),
       /** If present, `customer` is empty. The command erases the rows that were created at these positions, and name nobody. */
       ownerless: optional(2, list(varint<Position>())),
+      /** Absent if the caller insists, and when a restore repeats the erasure. */
+      ifFinished: optional(
+        4,
+        record("a condition", {
+          /** The orders that belong to the purchases of `orders`, but are not among them. */
+          linkedOrders: list(varint<OrderNumber>(), 0, requestLimits.erasedRows, "a number of orders"),
+        }),
+      ),
     },
   },
   from: "frontend",
@@ -44,7 +55,10 @@ const forgetCustomerCommand = command({
     /** The positions of the journal rows from which to erase the customer. */
     changes: list(varint<Position>(), 0, requestLimits.erasedRows, "a number of changes"),
   },
-  loads: ({ orders, changes }) => ({ orders, journal: changes }),
+  loads: ({ orders, changes, ifFinished }) => ({
+    orders: [...orders, ...(ifFinished?.linkedOrders ?? [])],
+    journal: changes,
+  }),
   affects(_, writeSet) {
     // Declare that any item may change. Erasing a customer releases their waiting-list offers, and commands that are
     // still pending may yet make such offers for any item.
@@ -53,10 +67,9 @@ const forgetCustomerCommand = command({
   work: workPerTurn,
   isLong: true,
   replies: [],
-  refusals: [],
+  refusals: [ordersUnfinished],
   changes: [customerErased, paymentErased],
-  decide: (transaction, { customer, orders, changes, sharedNotes, ownerless }) =>
-    forgetCustomer(transaction, customer, orders, changes, sharedNotes === true, ownerless),
+  decide: forgetCustomer,
   describe: ({ orders }) => `erase a customer from ${orders.length} orders, and from all other rows`,
 });
 

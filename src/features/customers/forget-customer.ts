@@ -8,6 +8,7 @@
  * rows, even rows copied from another replica.
  */
 
+import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { actorRecorded } from "../../market/changes/actor.ts";
 import type { JournalRow, PersonalRow } from "../../market/changes/change.ts";
@@ -32,21 +33,35 @@ import {
 } from "../../market/state/transaction.ts";
 import type { Table } from "../../market/tables/table.ts";
 import { customerId, customerRules, resetPurchases } from "./purchases.ts";
+import { findUnfinishedOrders, type ordersUnfinished } from "./unfinished-orders.ts";
 
 /**
- * With `erasesSharedNotes`, a note is erased if its command concerned the customer, whomever the note names. The command
- * says so, and not the rules, so that it does the same when a restore repeats it in a market with older rules.
- *
- * With `ownerless`, the rows that were created at those positions are erased instead, unless they name a customer.
+ * The command says how to erase, and not the rules, so that it does the same when a restore repeats it in a market with
+ * other rules.
  */
+interface ErasureRequest {
+  readonly customer: string;
+  readonly orders: readonly OrderNumber[];
+  readonly changes: readonly Position[];
+  /** A note is erased if its command concerned the customer, whomever the note names. */
+  readonly sharedNotes?: true;
+  /** The rows that were created at these positions are erased instead, unless they name a customer. */
+  readonly ownerless?: readonly Position[];
+  /** Nothing is erased if an order is unfinished. An order of a purchase that is not listed leaves its refunds in doubt. */
+  readonly ifFinished?: { readonly linkedOrders: readonly OrderNumber[] };
+}
+
 export function forgetCustomer(
   transaction: Transaction,
-  customer: string,
-  listedOrders: readonly OrderNumber[],
-  listedChanges: readonly Position[],
-  erasesSharedNotes: boolean,
-  ownerless?: readonly Position[],
-): void {
+  {
+    customer,
+    orders: listedOrders,
+    changes: listedChanges,
+    sharedNotes,
+    ownerless,
+    ifFinished,
+  }: ErasureRequest,
+): ValueOf<typeof ordersUnfinished> | undefined {
   const { market, positionBefore } = transaction;
   const { schema } = market;
   const id = customerId(market, customer);
@@ -59,6 +74,16 @@ export function forgetCustomer(
       ? listed?.has(row.position) === true
       : !listed && customerId(market, row.customer) === id) &&
     (row.rank ?? row.position) <= positionBefore;
+  if (ifFinished !== undefined) {
+    const loaded = new Set([...listedOrders, ...ifFinished.linkedOrders]);
+    const read = (number: OrderNumber) =>
+      loaded.has(number) ? loadOrderState(transaction, number) : undefined;
+    const states = listedOrders
+      .flatMap((number) => read(number) ?? [])
+      .filter(({ order }) => isTheirs(order));
+    const unfinished = findUnfinishedOrders(states, read);
+    if (unfinished.length > 0) return { reason: "orders-unfinished", orders: unfinished };
+  }
   const orders: OrderNumber[] = [];
   const placedAt = new Set<Position>();
   for (const number of listedOrders) {
@@ -99,7 +124,7 @@ export function forgetCustomer(
     const theirs = row.entries.map((change) => personalRowOf(schema, change)).filter(isTheirs);
     const acted = row.entries.find(({ kind }) => kind === actorRecorded.name);
     const note = acted && personalRowOf(schema, acted);
-    if (erasesSharedNotes && note?.reference !== undefined && concernsThem(row)) theirs.push(note);
+    if (sharedNotes && note?.reference !== undefined && concernsThem(row)) theirs.push(note);
     if (theirs.length === 0) continue;
     const found = new Set(theirs.map((each) => each.position));
     for (const each of found) rows.add(each);
@@ -109,4 +134,5 @@ export function forgetCustomer(
   if (!listed) resetPurchases(transaction, id);
   if (orders.length + rows.size > 0)
     recordChange(transaction, customerErased, erasureFields({ orders, rows, changes }));
+  return undefined;
 }

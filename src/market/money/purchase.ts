@@ -34,16 +34,13 @@ export interface PurchaseOrders {
   readonly blockedPayments?: readonly number[];
 }
 
-/** Follows the exchanges of an order in both directions. */
-export async function collectPurchase(
-  named: OrderNumber,
-  read: (number: OrderNumber) => Promise<OrderState | undefined>,
-): Promise<PurchaseOrders> {
+/** Follows the exchanges of an order in both directions. It yields each number, and is given that order. */
+function* walkPurchase(named: OrderNumber): Generator<OrderNumber, PurchaseOrders, OrderState | undefined> {
   const states: OrderState[] = [];
   const missingOrders: OrderNumber[] = [];
   const linked = new Set([named]);
   for (const number of linked) {
-    const state = states.length < purchaseOrdersMax ? await read(number) : undefined;
+    const state = states.length < purchaseOrdersMax ? yield number : undefined;
     if (state === undefined) missingOrders.push(number);
     else {
       states.push(state);
@@ -51,6 +48,28 @@ export async function collectPurchase(
     }
   }
   return { states: states.sort((a, b) => a.order.number - b.order.number), missingOrders };
+}
+
+/** Reads the purchase of an order from a store. */
+export async function collectPurchase(
+  named: OrderNumber,
+  read: (number: OrderNumber) => Promise<OrderState | undefined>,
+): Promise<PurchaseOrders> {
+  const walk = walkPurchase(named);
+  let step = walk.next();
+  while (!step.done) step = walk.next(await read(step.value));
+  return step.value;
+}
+
+/** Like `collectPurchase`, for orders that are already in memory. */
+export function gatherPurchase(
+  named: OrderNumber,
+  read: (number: OrderNumber) => OrderState | undefined,
+): PurchaseOrders {
+  const walk = walkPurchase(named);
+  let step = walk.next();
+  while (!step.done) step = walk.next(read(step.value));
+  return step.value;
 }
 
 /** The purchase's orders as they were just before a position. */

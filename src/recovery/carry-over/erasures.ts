@@ -19,6 +19,7 @@ import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts"
 import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/reading/replay.ts";
 import type { Erasure, ForgetCustomer } from "../plan/later-history.ts";
 import type { ComparedStates, Fork } from "./fork.ts";
+import { createRefusedErasureCheck } from "./refused-erasures.ts";
 import { applyAllOrFail } from "./restore-commands.ts";
 
 /** Finds what `history` has erased after the fork. `newest` is its newest state, and `atRestorePoint` the restored one. */
@@ -28,12 +29,17 @@ export async function findErasures(
   fork: Fork,
 ): Promise<readonly Erasure[]> {
   const found: Erasure[] = [];
+  const isRefused = createRefusedErasureCheck(newest, fork.position);
   for await (const entry of readEntriesAfter(history, fork.index)) {
     // The loop over the feed below covers the gaps in the log.
     if ("missing" in entry) continue;
     // A command with `ownerless` erases orders that name no customer. The loop over the feed finds those.
     for (const command of entry.commands as readonly Command[])
-      if (command.kind === "forget-customer" && command.ownerless === undefined)
+      if (
+        command.kind === "forget-customer" &&
+        command.ownerless === undefined &&
+        !(await isRefused(command, entry))
+      )
         found.push({ kind: "by-name", customer: command.customer, atMs: entry.at });
   }
   // The feed also has the erasures that were pruned from the log, but lists the erased rows without the customer's name.

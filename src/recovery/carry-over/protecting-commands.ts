@@ -20,6 +20,7 @@ import type { ArchivedMarket, ReplayedMarket } from "../../storage/archive/readi
 import { decodeRange } from "../../storage/store/row-ranges.ts";
 import type { ComparedStates, Fork } from "./fork.ts";
 import { createAdmissionCheck } from "./past-access.ts";
+import { createRefusedErasureCheck } from "./refused-erasures.ts";
 import { applyAllOrFail } from "./restore-commands.ts";
 
 /** Each feature's hooks for a restore, which features call a *rewind*. `Feature.rewind` has their contracts. */
@@ -68,6 +69,7 @@ export async function scanGivenUpHistory(
   // Applying erasures advances `newest`, so note where its replay ended.
   const [lastReplayedIndex, lastReplayedPosition] = [newest.last.index, newest.market.position];
   const wasAdmitted = createAdmissionCheck(market, newest);
+  const isRefusedErasure = createRefusedErasureCheck(newest, forkPosition);
   let commandPosition: number = market.position;
   const commands: AnyCommand[] = [];
   // A command whose effect the restore keeps is not listed as dropped. But with a `fork`, its ids may mean something else.
@@ -85,8 +87,10 @@ export async function scanGivenUpHistory(
       // `commandPosition` and `wasAdmitted` hold only along an unbroken replay from the restore point. Elsewhere, repeat
       // even an erasure that access control may have refused: that is safer than bringing erased data back.
       const canCheckAccess = !hasLogGap && isReplayed && !fork;
-      for (const repeated of commandsToRepeat(market, command, fork))
+      for (const repeated of commandsToRepeat(market, command, fork)) {
+        if (await isRefusedErasure(command, entry)) continue;
         if (!canCheckAccess || (await wasAdmitted(command, commandPosition))) commands.push(repeated);
+      }
       if (!isReplayed) await applyAllOrFail(newest, commandsToRepeat(newest.market, command));
       const { from, changes: possibleChanges } = schema.kindOf(command);
       if (from !== "client") continue;

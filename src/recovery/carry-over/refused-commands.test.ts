@@ -94,6 +94,35 @@ test("among drawn changes of keys and access, a restore repeats exactly the acce
   assert.deepEqual(await erasedOrders(await shop.restore(moment), count), accepted);
 });
 
+test("a restore repeats no erasure that a refund prevented, and refuses none that the market accepted", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  await placeOrders(shop, 3);
+  const refund = (number: number): Command => ({
+    kind: "refund",
+    ...request(),
+    order: orderNumber(number),
+    refundMinor: 1,
+  });
+  const eraseIfFinished = (number: number) => ({ ...erase(number, 0), ifFinished: { linkedOrders: [] } });
+  await shop.run(refund(0), refund(1), refund(2));
+  const moment = Date.now();
+  // A restore drops a program's outcomes, so order 1's refund is unpaid again afterwards.
+  await shop.run({
+    kind: "record-payout",
+    ...request(),
+    order: orderNumber(1),
+    purchase: [],
+    outcome: "settled",
+    amountMinor: 0,
+  });
+  const replies = await shop.run(eraseIfFinished(0), eraseIfFinished(1), erase(2, 0));
+  assert.deepEqual(
+    replies.map(({ kind }) => kind),
+    ["refused", "done", "done"],
+  );
+  assert.deepEqual(await erasedOrders(await shop.restore(moment), 3), [false, true, true]);
+});
+
 test("a restore repeats an erasure whose key was added during a gap in the archive", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   await placeOrders(shop, 1);

@@ -1,10 +1,11 @@
 /**
- * The dialog that erases a customer's personal data. It warns about unshipped orders, which would lose their address,
- * and about refunds that could no longer be paid out.
+ * The dialog that erases a customer's personal data. It shows the unshipped orders and unpaid refunds for which the market
+ * refuses that, unless the user insists.
  */
 import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
-import { DialogButton } from "./forms.tsx";
+import type { FormValues } from "./form-values.ts";
+import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
 import { UnsettledWarning } from "./unsettled.tsx";
@@ -34,13 +35,21 @@ function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Elem
   );
 }
 
+const ForceField = (): JSX.Element => (
+  <Field label="Erase even if an order is not shipped, or a refund is unpaid" name="force" type="checkbox" />
+);
+
 export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.Element {
   const { customer, number, fulfillment = "fulfilled" } = order;
   const { request } = useOffice();
-  const erase = async (): Promise<string> => {
+  const erase = async (values: FormValues): Promise<string> => {
     let [orders, after]: [number, string | undefined] = [0, undefined];
     do {
-      const body: object = customer === undefined ? { order: number, after } : { customer, after };
+      const body: object = {
+        ...(customer === undefined ? { order: number } : { customer }),
+        after,
+        force: Boolean(values.force),
+      };
       const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
       [orders, after] = [orders + data.orders, data.next];
     } while (after !== undefined);
@@ -60,6 +69,7 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
           </p>
         )}
         <UnsettledWarning order={`${number}`} />
+        <ForceField />
       </DialogButton>
     );
   return (
@@ -71,6 +81,7 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
       </p>
       <UnshippedWarning customer={customer} />
       <UnsettledWarning customer={customer} />
+      <ForceField />
     </DialogButton>
   );
 }

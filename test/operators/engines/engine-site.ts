@@ -44,7 +44,7 @@ function runningShop({ url }: Market, receiverUrl: string): RunningShop {
       case "sell":
         return ["POST", "/orders", { name: "Mug", quantity: 1, type: "buy", ...fields }];
       case "erase":
-        return ["POST", "/customers/forget", fields];
+        return ["POST", "/customers/forget", { ...fields, force: true }];
       case "set-price":
       case "add-stock":
         return ["PATCH", "/mugs/Mug", fields];

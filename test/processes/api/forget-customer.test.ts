@@ -35,12 +35,14 @@ test("an erased customer is gone from every replica, even one that was down duri
   });
   await call(`${market.url}/orders`, { body: { name: "Mug", quantity: 2, type: "buy", customer: "cy" } });
   await call(`${market.url}/orders/1200/refunds`, { body: { refundMinor: 7 } });
+  for (const flags of [[], ["--if-settled"]]) {
+    const { code, stderr } = await market.run("forget-customer", "cy", ...flags);
+    assert.equal(code, 1);
+    assert.match(stderr, /#1200: no-payment, up to 7.*Not yet shipped: #1200\..*unpaid: #1200\..*--force/s);
+  }
+  assert.match((await call(`${market.url}/orders/1200`)).body, /"customer":"cy"/);
   assert.match(
-    (await market.run("forget-customer", "cy", "--if-settled")).stderr,
-    /Nothing was erased.*#1200: no-payment, up to 7/s,
-  );
-  assert.match(
-    (await market.run("forget-customer", "cy")).stderr,
+    (await market.run("forget-customer", "cy", "--force")).stderr,
     /#1200: no-payment.*\n.*\n.*#1200\..* return the unshipped units/,
   );
 
@@ -55,6 +57,11 @@ test("an erased customer is gone from every replica, even one that was down duri
   await call(`${market.url}/holds/${hold}/confirm`, { body: {} });
   assert.match((await market.run("forget-customer", "--hold", hold)).stdout, /erased from 1 order/);
   assert.doesNotMatch((await call(`${market.url}/changes?after=1000&limit=1000`)).body, /Elm Street/);
+  for (const form of [[], ["--json"]]) {
+    const { stdout } = await market.run("log", "show", "order-1", "--limit", "100000", ...form);
+    assert.match(stdout, /Mug/);
+    assert.doesNotMatch(stdout, /Elm Street|parcel of|"(ann|bob|cy|di|basket)"/);
+  }
 
   await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "buy", customer: "ed" } });
   await call(`${market.url}/orders/1202/payment`, { body: { paid: "unpaid" } });

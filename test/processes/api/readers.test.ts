@@ -192,7 +192,7 @@ test(`random writes of every kind do not break retries, \`log show\`, the consol
     "after a customer is erased, replies to retried requests omit the customer's name, however it was capitalised",
     async () => {
       assert.ok(sent.some(({ first }) => first.body.includes("Erased@")));
-      await runSuccessfully(market, "forget-customer", erasedCustomer);
+      await runSuccessfully(market, "forget-customer", erasedCustomer, "--force");
       await assertRepeated(replyAfterErasure);
     },
   );

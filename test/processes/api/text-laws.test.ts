@@ -41,7 +41,7 @@ async function ok(...request: Parameters<typeof send>): Promise<Json> {
 
 async function erase(customer: string): Promise<void> {
   for (let after = "0"; after !== undefined; )
-    after = (await ok("POST /customers/forget", { customer, after })).next;
+    after = (await ok("POST /customers/forget", { customer, after, force: true })).next;
 }
 
 const waitUntilStored = (): Promise<unknown> =>

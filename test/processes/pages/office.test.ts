@@ -228,11 +228,15 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
     await row(/^Cancelled Refund of €139\.00/).waitFor();
     await click("Erase the customer");
     await click("Erase for good", dialog);
+    await dialog.getByText("A refund may be unpaid: #2.").waitFor();
+    await dialog.getByLabel("Erase even if").check();
+    await click("Erase for good", dialog);
     await told("erased from 1 order");
     const { status, customer } = await api("GET", "orders/2");
     assert.deepEqual([status, customer], ["cancelled", undefined]);
     await api("PATCH", "orders/2", { metadata: { address: "1 Elm Street" } });
     await click("Erase personal data");
+    await dialog.getByLabel("Erase even if").check();
     await click("Erase for good", dialog);
     await told("Personal data is erased from 1 order");
     assert.equal((await api("GET", "orders/2")).metadata, undefined);

@@ -65,7 +65,7 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
   await buy("=cheap");
   await buy("ann");
   await call(`${market.url}/orders/1/cancel`, { body: {} });
-  await runSuccessfully(market, "forget-customer", "ann");
+  await runSuccessfully(market, "forget-customer", "ann", "--force");
   await runSuccessfully(market, "key", "revoke", `${leaked.id}`);
   await runSuccessfully(market, "access", "private");
   await market.stop();

@@ -1,19 +1,27 @@
 /**
  * `POST /customers/forget`: erases a customer's personal data. Each request searches one part of the market's history,
  * erases what it finds there, and returns a cursor for the next request. The erasure is complete when a request finds
- * nothing.
+ * nothing. Unless the caller insists, a part with an unfinished order is refused.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { schema } from "../../../app/schema.ts";
+import { isUnshipped } from "../../../features/customers/unfinished-orders.ts";
+import { present } from "../../../lib/assert.ts";
 import { type OrderNumber, orderNumber, type Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
+import { numbersOf } from "../../../market/money/purchase.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { balancesSince, connectorsSince, customerKeysSince } from "../../../market/versions.ts";
+import {
+  balancesSince,
+  connectorsSince,
+  customerKeysSince,
+  safeDefaultsSince,
+} from "../../../market/versions.ts";
 import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
-import type { ReadServices } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
@@ -33,20 +41,28 @@ import {
 } from "../../http/request/problem.ts";
 import { actorForCommands, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { integerIn, text } from "../../http/schemas/fields.ts";
+import { flag, integerIn, text } from "../../http/schemas/fields.ts";
 import { annotate, describe, field, mustBe, object, optional } from "../../http/schemas/reader.ts";
 import { array, data, integer, reply, string } from "../../http/schemas/replies.ts";
 import { allDigits } from "../../http/schemas/url.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
 import { holdId } from "../holds/schemas.ts";
 import type { CustomerRecords } from "./customer-records.ts";
 import { findOwnerlessRecords, type NamedPurchase } from "./ownerless-records.ts";
+import {
+  type CheckedOrders,
+  checkOrders,
+  searchUnfinishedOrders,
+  unfinishedOrdersView,
+} from "./unfinished-check.ts";
 
 interface ErasureRequest {
   /** Empty if `purchase` is given. */
   readonly customer: string;
   readonly purchase?: NamedPurchase | undefined;
   readonly after: number;
+  readonly force: boolean;
 }
 
 const erasureCursor = field({ type: "string", pattern: allDigits.source }, (value) =>
@@ -75,13 +91,16 @@ const erasureRequestSchema = object("this request", {
     ),
   ),
   after: optional(erasureCursor),
+  force: optional(
+    describe("If true, erase even if an order is not yet shipped, or a refund may be unpaid.", flag),
+  ),
 });
 
 export const api = featureApi({
   routes: [
     route("POST /customers/forget", {
       summary:
-        "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/erasure.md). If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
+        "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/erasure.md). It is refused while one of their orders is not yet shipped, or a refund may be unpaid. If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
       allow: allowOperators(),
       since: 4,
       body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),
@@ -91,27 +110,32 @@ export const api = featureApi({
           {
             next: string,
             unshipped: describe(
-              "The numbers of the erased orders that still have units to ship.",
+              "With `force`: the numbers of the erased orders that still have units to ship.",
               array(integer),
             ),
           },
         ),
       ),
       hasPosition: true,
-      errors: ["outcome-unknown", "order-not-found", "hold-not-found"],
-      handle({ context, http, body: { customer, order, hold, after = 0 } }) {
+      errors: ["outcome-unknown", "order-not-found", "hold-not-found", "orders-unfinished"],
+      handle({ context, http, body: { customer, order, hold, after = 0, force = false } }) {
         if ([customer, order, hold].filter((each) => each !== undefined).length !== 1)
           return respondProblem(
             http,
             malformed("customer must be a text, unless order or hold replaces it; give exactly one of them"),
           );
         const purchase = order === undefined ? hold && { hold } : { order: orderNumber(order) };
-        const tooEarly = purchase && rulesVersionProblem(context.replicas.rules, connectorsSince);
+        const { rules } = context.replicas;
+        // Older rules cannot refuse an erasure, and a check by the front-end alone could be overtaken.
+        const tooEarly = force
+          ? purchase && rulesVersionProblem(rules, connectorsSince)
+          : rulesVersionProblem(rules, safeDefaultsSince, "an erasure without force");
         if (tooEarly !== undefined) return respondProblem(http, tooEarly);
-        void eraseCustomer(context, http, { customer: customer ?? "", purchase, after });
+        void eraseCustomer(context, http, { customer: customer ?? "", purchase, after, force });
       },
     }),
   ],
+  refusals: { "orders-unfinished": unfinishedOrdersView },
   changes: {
     "customer-erased": {
       orders: describe(
@@ -126,78 +150,117 @@ export const api = featureApi({
   },
 });
 
+/** What one request erases. */
+interface ErasurePart extends CustomerRecords, CheckedOrders {
+  /** The market's position at the time of the search. */
+  readonly position: Position;
+}
+
+async function findPart(context: RouteContext, request: ErasureRequest): Promise<ErasurePart> {
+  const { customer, purchase, after, force } = request;
+  const reads = await TableReads.open(context);
+  const { position } = reads;
+  // This ends, because one order's purchase always fits into a command.
+  for (let rowsMax: number = requestLimits.erasedRows; ; rowsMax = Math.ceil(rowsMax / 2)) {
+    const records = purchase
+      ? await findOwnerlessRecords(context, reads, purchase, after, rowsMax)
+      : await findCustomerRecords(context, reads, request, rowsMax);
+    if (force) return { ...records, position, unfinished: [], linkedOrders: [] };
+    const checked = await checkOrders(reads, records.orders);
+    if (checked === undefined) continue;
+    const others = after === 0 && !purchase ? await searchUnfinishedOrders(reads, customer, context.now) : [];
+    const byNumber = new Map([...checked.unfinished, ...others].map((order) => [order.number, order]));
+    const unfinished = [...byNumber.values()].sort((a, b) => a.number - b.number);
+    return { ...records, ...checked, position, unfinished };
+  }
+}
+
 async function eraseCustomer(
   context: RouteContext,
   http: NodeHttpContext,
-  { customer, purchase, after }: ErasureRequest,
+  request: ErasureRequest,
 ): Promise<void> {
-  const comparesKeys = hasRulesVersion(context.replicas.rules, customerKeysSince);
-  // Newer rules versions also erase other spellings of the customer's name. Older ones erase only exact matches.
-  const isErased = (row: PersonalRow): boolean => comparesKeys || row.customer === customer;
+  const { customer, after, force } = request;
   const askedMs = context.now();
-  const search = purchase
-    ? findOwnerlessRecords(context, purchase, after)
-    : findCustomerRecords(context, { customer, after }, isErased);
-  const found = await search.catch((error: unknown) => {
+  const found = await findPart(context, request).catch((error: unknown) => {
     if (error instanceof TableUnavailable) return readTimedOut;
     if (error instanceof TableRefused) return error.problem;
     throw error;
   });
   recordWait(http, "read replica", askedMs);
   if ("reason" in found) return respondProblem(http, found);
-  const { orders, unshipped, changes, ownerless, next } = found;
+  const { orders, changes, ownerless, next, unfinished, linkedOrders } = found;
+  if (unfinished.length > 0)
+    return respondProblem(
+      http,
+      refusalToProblem(context, { reason: "orders-unfinished", orders: unfinished }),
+    );
   let { position } = found;
   // The first request (`after` is 0) always submits an erasure, even if the search found nothing. The market's tables
   // may name the customer even if no order or change does.
-  if (orders.size + changes.size > 0 || after === 0) {
+  if (orders.length + changes.size > 0 || after === 0) {
     const by = actorForCommands(context, http);
     const command = {
       customer,
-      orders: [...orders],
+      orders: numbersOf(orders),
       changes: [...changes],
       ...(ownerless && { ownerless }),
+      ...(!force && { ifFinished: { linkedOrders } }),
       ...(by && { by }),
     };
     const later = hasRulesVersion(context.replicas.rules, balancesSince) && ({ sharedNotes: true } as const);
     const done = await submitCommand(context, { kind: "forget-customer", ...command, ...later });
     recordWait(http, "commit", askedMs);
-    if (done?.kind === "refused") return respondProblem(http, permissionRevokedProblem);
+    if (done?.kind === "refused") {
+      const isUnfinished = done.refusal.reason === "orders-unfinished";
+      return respondProblem(
+        http,
+        isUnfinished ? refusalToProblem(context, done.refusal) : permissionRevokedProblem,
+      );
+    }
     if (done?.kind !== "done") return respondProblem(http, outcomeUnknown);
     position = done.position;
     if (context.replicas.hasWork) await sleep(changeFeedLimits.freshMs);
   }
-  const erased = { orders: orders.size, ...(unshipped.length > 0 && { unshipped }), next: next?.toString() };
+  const unshipped = numbersOf(orders.filter(isUnshipped));
+  const erased = {
+    orders: orders.length,
+    ...(unshipped.length > 0 && { unshipped }),
+    next: next?.toString(),
+  };
   return respondData(http, JSON.stringify(erased), addPositionHeader([], position));
 }
 
-/**
- * Returns the customer's orders that still have units to ship. Only the range spanned by `numbers` is searched.
- * `numbers` must be ascending, and must include all of the customer's shippable orders in that range.
- */
-async function findUnshippedOrders(
+/** Reads the orders in few queries, because they are mostly all that the customer has in their range. */
+async function readOrdersOf(
   reads: TableReads,
   customer: string,
-  numbers: readonly OrderNumber[],
-): Promise<readonly OrderNumber[]> {
-  const [first, last] = [numbers[0], numbers.at(-1)];
-  if (first === undefined || last === undefined) return [];
-  const open = { customer, search: { fulfillment: ["unfulfilled", "partial"] } } as const;
-  return (await reads.ordersBetween(open, first, last + 1)).map(({ order }) => order.number);
+  numbers: ReadonlySet<OrderNumber>,
+): Promise<readonly OrderState[]> {
+  if (numbers.size === 0) return [];
+  const inRange = await reads.ordersBetween({ customer }, Math.min(...numbers), Math.max(...numbers) + 1);
+  const known = new Map(inRange.map((state) => [state.order.number, state]));
+  const states: OrderState[] = [];
+  for (const number of numbers)
+    states.push(known.get(number) ?? present(await reads.order(number), "an order that the feed shows"));
+  return states;
 }
 
 async function findCustomerRecords(
-  services: ReadServices,
+  context: RouteContext,
+  reads: TableReads,
   { customer, after }: ErasureRequest,
-  isErased: (row: PersonalRow) => boolean,
+  rowsMax: number,
 ): Promise<CustomerRecords> {
-  const reads = await TableReads.open(services);
+  // Newer rules versions also erase other spellings of the customer's name. Older ones erase only exact matches.
+  const isErased = (row: PersonalRow): boolean =>
+    reads.hasRules(customerKeysSince) || row.customer === customer;
   const orders = new Set<OrderNumber>();
   const changes = new Set<Position>();
-  const shipping: OrderNumber[] = [];
-  const untilMs = services.now() + listLimits.continueMs;
+  const untilMs = context.now() + listLimits.continueMs;
   let next: number | undefined = after;
-  while (next !== undefined && orders.size + changes.size === 0 && services.now() < untilMs) {
-    const page = await reads.readSelectedChanges({ customer }, next, requestLimits.erasedRows);
+  while (next !== undefined && orders.size + changes.size === 0 && context.now() < untilMs) {
+    const page = await reads.readSelectedChanges({ customer }, next, rowsMax);
     next = page.next;
     for (const row of page.rows) {
       for (const change of row.changes) {
@@ -206,22 +269,16 @@ async function findCustomerRecords(
         if (change.kind === "order-placed" || change.kind === "order-cancelled")
           orders.add(change.order.number);
         else changes.add(row.position);
-        if (change.kind !== "order-placed") continue;
-        if (change.order.details?.shipping) shipping.push(change.order.number);
         // An exchange may have a note, which is stored under the customer of the old order.
-        if (change.order.details?.exchange) changes.add(row.position);
+        if (change.kind === "order-placed" && change.order.details?.exchange) changes.add(row.position);
       }
     }
   }
-  const unshipped = await findUnshippedOrders(reads, customer, shipping);
   // If this search found anything, return a cursor even at the end of the history. Changes made during the erasure may
   // still name the customer, so the caller must search once more.
-  const { position } = reads;
   return {
-    orders,
-    unshipped,
+    orders: await readOrdersOf(reads, customer, orders),
     changes,
-    next: next ?? (orders.size + changes.size > 0 ? position : undefined),
-    position,
+    next: next ?? (orders.size + changes.size > 0 ? reads.position : undefined),
   };
 }

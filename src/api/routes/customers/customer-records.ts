@@ -1,10 +1,9 @@
 /** What one request of an erasure has found. */
-import type { OrderNumber, Position } from "../../../lib/units.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
 
 export interface CustomerRecords {
-  readonly orders: ReadonlySet<OrderNumber>;
-  /** The subset of `orders` that still have units to ship. */
-  readonly unshipped: readonly OrderNumber[];
+  readonly orders: readonly OrderState[];
   /**
    * The positions of the change-feed records that name the customer, except those for placing or cancelling an order.
    * Exchanges to the customer are included.
@@ -14,6 +13,4 @@ export interface CustomerRecords {
   readonly ownerless?: readonly Position[];
   /** The position after which the next request continues the search. Undefined if the search is complete. */
   readonly next: number | undefined;
-  /** The market's position at the time of the search. */
-  readonly position: Position;
 }

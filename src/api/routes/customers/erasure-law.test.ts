@@ -21,7 +21,7 @@ const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
 
 async function erase({ ok }: Shop, subject: object): Promise<void> {
   for (let after = "0"; after !== undefined; )
-    after = (await ok("POST /customers/forget", { ...subject, after })).next;
+    after = (await ok("POST /customers/forget", { ...subject, after, force: true })).next;
 }
 
 async function readFeed({ world }: Shop): Promise<string> {
@@ -176,11 +176,11 @@ test("an address that confirmed an erased hold under rules 12 is there for shipp
   const { number } = await shop.ok(`POST /holds/${id}/confirm`, { metadata });
   assert.deepEqual((await shop.ok(`GET /orders/${number}`)).metadata, metadata);
   assert.match(
-    (await shop.send("POST /customers/forget", { hold: id })).error.message,
+    (await shop.send("POST /customers/forget", { hold: id, force: true })).error.message,
     /does not support this request yet/,
   );
   await shop.upgrade();
-  assert.deepEqual((await shop.ok("POST /customers/forget", { hold: id })).unshipped, [number]);
+  assert.deepEqual((await shop.ok("POST /customers/forget", { hold: id, force: true })).unshipped, [number]);
   assert.doesNotMatch((await readFeed(shop)) + (await readStoredBytes(t, shop)), /Elm Street/i);
 });
 

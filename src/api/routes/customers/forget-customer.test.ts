@@ -16,7 +16,7 @@ interface ErasureReply {
 async function eraseCustomerFully(customer: string): Promise<readonly ErasureReply[]> {
   const parts: ErasureReply[] = [];
   for (let after: string | undefined = "0"; after !== undefined; after = parts.at(-1)?.next) {
-    const { status, body } = await world.post("/customers/forget", { customer, after });
+    const { status, body } = await world.post("/customers/forget", { customer, after, force: true });
     assert.equal(status, 200);
     parts.push((body as unknown as { readonly data: ErasureReply }).data);
   }
@@ -51,7 +51,7 @@ test("the reply to erasing a customer lists that customer's orders that still ha
   await ok("POST /orders/2/cancel");
   await ok("POST /orders/3/fulfillments", {});
   await ok("POST /orders/4/fulfillments", { lines: [{ line: 0, quantity: 1 }] });
-  const { orders, unshipped } = await ok("POST /customers/forget", { customer: "ann@x.org" });
+  const { orders, unshipped } = await ok("POST /customers/forget", { customer: "ann@x.org", force: true });
   assert.deepEqual([orders, unshipped], [4, [0, 4]]);
 });
 
@@ -70,7 +70,7 @@ test("each erasure that removes texts of an order raises its revision", async (t
   const { add, ok, world } = await shopFor(t);
   await add("Teapot", { priceMinor: 64, quantity: 5 });
   await ok("POST /orders", { name: "Teapot", quantity: 1, customer: "ann", reference: "p" });
-  await ok("POST /customers/forget", { customer: "ann" });
+  await ok("POST /customers/forget", { customer: "ann", force: true });
   const { revision } = await ok("PATCH /orders/0", { metadata: { address: "Elm Street" } });
   // The repetition finds no texts.
   for (let i = 0; i < 2; i++) await ok("POST /customers/forget", { order: 0 });

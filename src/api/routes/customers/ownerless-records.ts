@@ -10,11 +10,10 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasPersonalTexts, personalRowOf } from "../../../market/changes/erased-rows.ts";
-import { fulfillmentStateOf } from "../../../market/changes/order-units.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { journalSince } from "../../../market/versions.ts";
-import { type ChangeSelection, TableReads, TableRefused } from "../../http/exports/table-reads.ts";
+import { type ChangeSelection, type TableReads, TableRefused } from "../../http/exports/table-reads.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { malformed, orderNotFound } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -82,24 +81,25 @@ async function* linkedOrders(reads: TableReads, first: OrderNumber | undefined):
 }
 
 /**
- * Returns as many records as one command can erase. The indexes find all records but those of a hold before its end.
+ * Returns the records of at most `rowsMax` changes. The indexes find all records but those of a hold before its end.
  * For these the feed is scanned, and `after` says how far earlier requests have come.
  */
 export async function findOwnerlessRecords(
   context: RouteContext,
+  reads: TableReads,
   named: NamedPurchase,
   after: number,
+  rowsMax: number,
 ): Promise<CustomerRecords> {
-  const reads = await TableReads.open(context);
   const start = await findNamed(context, reads, named);
-  const [orders, changes, ownerless] = [new Set<OrderNumber>(), new Set<Position>(), new Set<Position>()];
-  const unshipped: OrderNumber[] = [];
-  const isFull = (): boolean => Math.max(orders.size, changes.size) >= requestLimits.erasedRows;
+  const orders: OrderState[] = [];
+  const [changes, ownerless] = [new Set<Position>(), new Set<Position>()];
+  const isFull = (): boolean => Math.max(orders.length, changes.size) >= rowsMax;
   /** Returns whether it has added any. */
   const addRecords = (rows: readonly Row[]): boolean => {
     const added = rows
       .filter((row) => ownerlessIn(row).length > 0)
-      .slice(0, isFull() ? 0 : requestLimits.erasedRows - changes.size);
+      .slice(0, isFull() ? 0 : rowsMax - changes.size);
     for (const row of added) changes.add(row.position);
     for (const position of added.flatMap(ownerlessIn)) ownerless.add(position);
     return added.length > 0;
@@ -111,9 +111,8 @@ export async function findOwnerlessRecords(
     const rows = await readAll(reads, { order: number });
     for (const hold of holdsIn(rows)) if (hold.end?.order === number) holds.set(hold.position, hold);
     if (!addRecords(rows)) continue;
-    orders.add(number);
+    orders.push(state);
     ownerless.add(position);
-    if ((fulfillmentStateOf(state) ?? "fulfilled") !== "fulfilled") unshipped.push(number);
   }
 
   const subjects = [...holds.keys()];
@@ -133,5 +132,5 @@ export async function findOwnerlessRecords(
   }
   // After a find the caller must search again, because a change may copy a text before the command erases it.
   const next = changes.size > 0 || scanned < scanEnd ? scanned : undefined;
-  return { orders, unshipped, changes, ownerless: [...ownerless], next, position: reads.position };
+  return { orders, changes, ownerless: [...ownerless], next };
 }

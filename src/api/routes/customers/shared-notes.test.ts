@@ -26,7 +26,7 @@ for (const isUpgraded of [true, false])
         () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
       );
     }
-    assert.equal((await ok("POST /customers/forget", { customer: "bob" })).orders, 1);
+    assert.equal((await ok("POST /customers/forget", { customer: "bob", force: true })).orders, 1);
     const feed = JSON.stringify(await send("GET /changes?after=0"));
     assert.deepEqual(
       [...new Set(feed.match(/\w+ \w+ Bob/g))],

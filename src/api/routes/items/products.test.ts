@@ -26,7 +26,7 @@ describe("products (groups of variants)", { concurrency: true }, () => {
     await ok(`POST /orders/${number}/cancel`);
     await ok("POST /holds", buy("Air43"));
     await refused("customer-limit", "POST /orders", buy("Air42"));
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     await ok("POST /orders", buy("Air42"));
   });
 

@@ -252,7 +252,7 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
     /PRIVATE/,
   );
   for (let after: string | undefined = "0"; after !== undefined; )
-    after = (await ok("POST /customers/forget", { customer: "ann", after })).next;
+    after = (await ok("POST /customers/forget", { customer: "ann", after, force: true })).next;
   const seen = [
     await ok("PATCH /orders/0", { metadata: { d: "new" } }),
     await ok("POST /holds", body, idempotencyHeader),

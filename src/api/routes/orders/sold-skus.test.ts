@@ -71,7 +71,7 @@ for (const seed of [1, 2])
     });
     assert.equal((await ok("GET /stocks/Lid")).sku, "L");
     for (const { send, reply } of sales) assert.deepEqual(await send(), reply);
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
 
     const changes: readonly { readonly order?: object }[] = await ok("GET /changes?after=0&limit=1000");
     const toShip = await ok("GET /to-ship");

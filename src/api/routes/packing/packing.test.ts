@@ -187,7 +187,7 @@ test("warehouse staff can use the /to-ship routes with an API key that has only 
       const { number } = await buy({ LP: 2 }, { customer: "eve" });
       const file = `order,line,quantity,tracking\n${number},0,1,DHL 77\n`;
       assert.partialDeepStrictEqual(await client.importParcels(file), { shipped: 1 });
-      await ok("POST /customers/forget", { customer: "eve" });
+      await ok("POST /customers/forget", { customer: "eve", force: true });
       assert.partialDeepStrictEqual(await client.importParcels(file), {
         shipped: 0,
         problems: [{ order: number }],

@@ -57,7 +57,7 @@ async function openShop(t: TestContext, options = {}) {
     });
     let newest = first;
     for (const step of history.split(", ")) {
-      if (step === "erase") await shop.ok("POST /customers/forget", { customer });
+      if (step === "erase") await shop.ok("POST /customers/forget", { customer, force: true });
       else {
         const order = step.startsWith("first ") ? first : newest;
         const [path, body] = await requestFor(order, step.replace("first ", "").split(" "));

@@ -89,7 +89,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await cancel(1);
     await ok("POST /orders/0/refunds", { refundMinor: 1 });
     await lists(["1: shared 64", "0: shared 1"]);
-    await ok("POST /customers/forget", { customer: "copy" });
+    await ok("POST /customers/forget", { customer: "copy", force: true });
     await pays(0, "shared 0", []);
     await refused("order-erased", "POST /orders/1/payment", { paid: "provider", reference: "q" });
     await state(1, "unpaid");
@@ -129,7 +129,7 @@ describe("purchases", { concurrency: 4 }, () => {
       history.slice(2).map(({ payment }: { payment: object }) => payment),
       ["p", "q"].map((reference) => ({ number: 1, paid: "elsewhere", reference })),
     );
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     assert.doesNotMatch(
       JSON.stringify([await ok("GET /orders"), await ok("GET /changes?after=0")]),
       /"(p|q|typo)"/,
@@ -170,7 +170,7 @@ describe("purchases", { concurrency: 4 }, () => {
     const refund = () => Promise.reject(new Error("no answer"));
     await assert.rejects(pays(0, "", [], { ...provider, refund }), /no answer/);
     assert.equal((await ok("GET /orders/0/purchase")).payout.transferKey, "payout-p-0");
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     await pays(0, "no-payment 0", []);
     await lists(["0: transferring 64"]);
     assert.doesNotMatch(JSON.stringify(await ok("GET /orders/0/purchase")), /payout-p/);
@@ -189,7 +189,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await state(0, "elsewhere");
     await pays(0, "no-payment 0", [], { ...provider, payments: async () => undefined });
     assert.equal(await claimed(), "payout-p-0");
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     assert.equal(await claimed(), undefined);
   });
 
@@ -331,7 +331,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await pays(1, "failed 50", [50, 50]);
     for (const number of [0, 1]) await cancel(number);
     await lists(["0: unconfirmed 14"], { order: 0, unconfirmed: true });
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     for (const number of [0, 1]) await pays(number, "no-payment 0", [50, 50]);
     await lists(["1: no-payment 64", "0: no-payment 14"]);
     await ok("POST /orders/0/refunds/correct", { refundId: 2, paidElsewhere: true });
@@ -414,7 +414,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await buy("Teapot", "p");
     await exchange(0, "Cup", { customer: "bob", reference: "p" });
     await state(0, "provider", "q");
-    await ok("POST /customers/forget", { customer: "bob" });
+    await ok("POST /customers/forget", { customer: "bob", force: true });
     assert.deepEqual((await ok("GET /orders/0/purchase")).references, ["q"]);
     await pays(0, "settled 0", [46]);
   });
@@ -431,7 +431,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await lists(["2: unconfirmed 64", "1: failed 64"], { customer: "ann", unconfirmed: true });
     await ok("PATCH /orders/2", { metadata: { payout: "A transfer failed." } });
     await lists(["2: noted 64", "1: failed 64"]);
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     for (const number of [0, 1, 2]) await pays(number, "no-payment 0", [64, 64]);
     await lists(["2: no-payment 64", "1: failed 64"]);
     for (const number of [1, 2]) await settle(number);

@@ -65,7 +65,7 @@ test("an erasure and a revision that the order has not reached refuse a request 
   const { version } = await ok("GET /orders/0/purchase");
   await ok("POST /orders/0/purchase/outcome", { version, outcome: "failed", amountMinor: 5 });
   await ok("POST /orders/0/cancel?dryRun=true", seen);
-  await ok("POST /customers/forget", { customer: "ann" });
+  await ok("POST /customers/forget", { customer: "ann", force: true });
   for (const path of ["POST /orders/0/cancel", "POST /orders/0/cancel?dryRun=true"]) {
     assert.deepEqual((await refused("order-changed", path, seen)).changes, ["customer-erased"]);
     assert.match(

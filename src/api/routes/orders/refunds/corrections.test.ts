@@ -114,7 +114,7 @@ test("an erasure leaves a chargeback marked as paid in the order, its history, t
   const { number } = await ok("POST /orders", { ...bodyWithLines({ Cup: 1 }), customer: "ann" });
   await ok(`POST /orders/${number}/refunds`, { refundMinor: 100 });
   await ok(`POST /orders/${number}/refunds`, { refundMinor: 700, reference: "dp_ann" });
-  await ok("POST /customers/forget", { customer: "ann" });
+  await ok("POST /customers/forget", { customer: "ann", force: true });
   for (const path of [
     `orders/${number}`,
     `orders/${number}/history`,

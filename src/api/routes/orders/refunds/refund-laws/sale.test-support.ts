@@ -147,7 +147,7 @@ export class Sale {
     const { kind, minor, paidElsewhere, reference, index = 0 } = action;
     const refundMinor = minor === undefined ? undefined : Math.min(minor, this.left);
     if (kind === "erase") {
-      await this.post("/customers/forget", { customer: "ann" });
+      await this.post("/customers/forget", { customer: "ann", force: true });
       this.order = await this.get(`/orders/${this.order.number}`);
       return undefined;
     }
