@@ -148,10 +148,12 @@ async function checkReadsWithoutMajority(market: Market, known: number, findings
     stale.status === 200 && stale.headers.has("age") && stale.headers.has("bazaar-position"),
     `a stale read: ${stale.status} ${[...stale.headers].join(" ")}`,
   );
-  const found = await call(`${market.url}/orders/${known}`);
+  const orderUrl = `${market.url}/orders/${known}`;
+  const [order, staleOrder] = await Promise.all([call(orderUrl), call(`${orderUrl}?consistency=stale`)]);
+  findings.addFaultUnless(order.status === 503, `an order without a majority: ${order.status} ${order.body}`);
   findings.addFaultUnless(
-    found.status === 200,
-    `a found order without a majority: ${found.status} ${found.body}`,
+    staleOrder.status === 200 && staleOrder.headers.has("age"),
+    `a stale read of an order: ${staleOrder.status} ${staleOrder.body}`,
   );
 }
 

@@ -158,17 +158,9 @@ export async function readOrder(
   return status === 200;
 }
 
-function orderHistoryFields({ coverage }: Clients, { body, headers }: Reply): Partial<Operation> {
+function orderHistoryFields({ coverage }: Clients, { body }: Reply): Partial<Operation> {
   const order = parseOrder(parseBody(body).data);
   const cancelled = order.status === "cancelled";
-  const isLastKnown = headers.has("age");
   if (cancelled) coverage.reached("an order was shown as cancelled");
-  if (isLastKnown) coverage.reached("an order was shown as it was last known");
-  // Record `cancelled` only if the reply is current. A reply with an `Age` header may be stale, so the order may have
-  // been cancelled since.
-  return {
-    side: order.side,
-    ...linesToHistoryFields(verifiedLines(order)),
-    ...(!isLastKnown && { cancelled }),
-  };
+  return { side: order.side, ...linesToHistoryFields(verifiedLines(order)), cancelled };
 }

@@ -102,7 +102,6 @@ export const situations = {
     "an order that certainly had not happened was let be",
     "a stock was above the market's maximum",
     "an order was shown as cancelled",
-    "an order was shown as it was last known",
     "a reader asked for at least what was known",
     "a last known value was shown",
     "items were searched",

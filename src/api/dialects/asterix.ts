@@ -10,6 +10,7 @@ import {
   findOrder,
   lookUpItem,
   placeOrder,
+  singleOrderLine,
 } from "./dialect.ts";
 
 export const asterix: Dialect = {
@@ -21,6 +22,10 @@ export const asterix: Dialect = {
     "POST /orders": (_, { body }) => placeOrder(body),
     "GET /orders/:number": (number) =>
       findOrder(number, {
+        done: (order) => {
+          const { name, quantity } = singleOrderLine(order);
+          return { data: { number: order.number, name, type: order.type, quantity } };
+        },
         refused: {
           "order-not-found": errorReply(400, `Bad request. ${number} order not found in ORDER LOG`),
         },

@@ -9,6 +9,7 @@ import {
   sendRaw,
   setUpSharedWorld,
   startWorldForTest,
+  until,
   type World,
   withIdempotencyKey,
 } from "../../processes/frontend/test-support/fake-world.test-support.ts";
@@ -227,6 +228,35 @@ test("the toy store's look-up honors consistency=stale, which its 503 recommends
   const world = await startWorldForTest(t, { dialect: "toystore" });
   const { status, headers } = await fetchReply(world, "/products/FishCo?consistency=stale");
   assert.deepEqual([status, headers.has("age")], [200, true]);
+});
+
+describe("a dialect's order query", { concurrency: true }, () => {
+  const [name, type, quantity] = ["FishCo", "buy", 2];
+  for (const [dialect, path, shown] of [
+    ["asterix", "/orders/", { data: { number: 0, name, type, quantity } }],
+    ["toystore", "/orders/", { number: 0, name, qty: quantity }],
+    ["flask", "/orders?order_no=", { data: { order_no: 0, stock_name: name, trade_type: type, quantity } }],
+  ] as const)
+    test(`of ${dialect} shows only what never changes, and needs a leader only to call an order unknown`, async (t) => {
+      const world = await startWorldForTest(t, { dialect, replicas: 3 });
+      const query = async (number: number) => JSON.parse((await fetchReply(world, `${path}${number}`)).text);
+      const lagAt = (position: typeof world.market.position | undefined): void => {
+        for (const replica of world.replicas.slice(0, 2)) replica.laggingPosition = position;
+      };
+      lagAt(world.market.position);
+      assert.equal((await world.post("/api/orders", { name, quantity })).status, 200);
+      for (const _ of world.replicas) assert.deepEqual(await query(0), shown);
+      lagAt(undefined);
+      assert.equal((await world.post("/api/orders/0/cancel", {})).status, 200);
+      world.replicas[2]?.lead(1, undefined, false);
+      await until("nobody leads", () =>
+        world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
+      );
+      const [known, unknown, inApi] = await Promise.all([query(0), query(1), world.get("/api/orders/0")]);
+      assert.deepEqual([known, unknown.error.code, inApi.status], [shown, 503, 503]);
+      // With a leader, the front-end shuts down faster.
+      world.replicas[2]?.lead(2, 3, true);
+    });
 });
 
 describe("a front-end that imitates Asterix and Double Trouble", () => {

@@ -252,7 +252,14 @@ export function singleOrderLine({ lines }: Order): Partial<OrderLine> {
   return lines.length === 1 ? (lines[0] ?? {}) : {};
 }
 
-export function findOrder(number: string, mapping: ReplyMapping<Order>): ApiCallAction {
+/**
+ * Looks up an order. Any replica that has the order may answer, so `done` must show only the fields of `Order`, which
+ * never change.
+ */
+export function findOrder(
+  number: string,
+  mapping: ReplyMapping<Order> & Required<Pick<ReplyMapping<Order>, "done">>,
+): ApiCallAction {
   return callApi("order", encodeURIComponent(number), mapping);
 }
 

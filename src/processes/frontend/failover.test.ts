@@ -75,12 +75,12 @@ describe("during a failover", () => {
     assert.equal((await placing).status, 200);
   });
 
-  test("existing orders and stale reads are still served while there is no leader", async () => {
+  test("stale reads of orders and items are still served while there is no leader", async () => {
     replica(1).lead(3, undefined, false);
     await until("nobody leads", () =>
       world.events.some((event) => event.kind === "leader-seen" && event.leader === null && event.term === 3),
     );
-    assert.equal((await fetchAnswer(`${world.url}/orders/0`)).status, 200);
+    assert.equal((await fetchAnswer(`${world.url}/orders/0?consistency=stale`)).status, 200);
     assert.equal((await fetchAnswer(`${world.url}/stocks/FishCo?consistency=stale`)).status, 200);
     assert.equal((await fetchAnswer(`${world.url}/leader`)).status, 503);
     assert.equal((await fetchAnswer(`${world.url}/readyz`)).status, 503);

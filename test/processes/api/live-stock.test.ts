@@ -16,7 +16,7 @@ const buyOne = async (url: string, name: string) =>
   dataOf(await call(`${url}/orders`, { body: { name, quantity: 1 } }));
 
 describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () => {
-  test("a live stock stream continues after a leader failover, and marks its counts as stale while there is no leader", async (t) => {
+  test("a live stock stream continues after a leader failover, and without a leader it marks its counts as stale and takes no new subscriber", async (t) => {
     const market = await startMarket(t, { catalogs: 1 });
     const { url } = market;
     const page = await openLiveStream(`${url}/live?name=FishCo`);
@@ -29,12 +29,8 @@ describe("the live stock stream", { concurrency: true, timeout: 200_000 }, () =>
 
     await market.killAndKeepDown(second);
     await page.until({ ...left, stale: true });
-    assert.deepEqual(await (await openLiveStream(`${url}/live?name=FishCo`)).next(), {
-      ...left,
-      stale: true,
-    });
-    assert.equal((await (await openLiveStream(`${url}/live?name=BoarCo`)).next())?.stale, true);
-    assert.equal((await call(`${url}/live?name=Nothing`)).status, 503);
+    const refused = ["FishCo", "BoarCo", "Nothing"].map((name) => call(`${url}/live?name=${name}`));
+    for (const { status } of await Promise.all(refused)) assert.equal(status, 503);
 
     await market.start(second);
     assert.deepEqual(await page.next(), left);

@@ -75,22 +75,22 @@ export function askReplicas(
 }
 
 /**
- * The `Age` header for an answer that may be stale. Its value is the number of seconds since this front-end last knew a
- * leader.
+ * The `Age` header for a read with `consistency=stale`. Its value is the number of seconds since this front-end last
+ * knew a leader.
  */
 export function ageHeader({ replicas }: ReadServices): readonly string[] {
   return ["age", String(Math.floor(replicas.leaderlessMs / 1_000))];
 }
 
 /**
- * Counts a read that bypasses the cache in the metrics, and returns its reply headers. `aged` means that the answer may
- * be stale.
+ * Counts a read that bypasses the cache in the metrics, and returns its reply headers. `isStale` means that the client
+ * has asked for `consistency=stale`.
  */
-export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, aged: boolean): string[] {
+export function uncachedHeaders(services: ReadServices, http: NodeHttpContext, isStale: boolean): string[] {
   const { reads, cache } = http.metrics;
   reads.answered++;
   cache.bypasses++;
-  return ["x-cache", "bypass", ...orderTierTiming(http), ...(aged ? ageHeader(services) : [])];
+  return ["x-cache", "bypass", ...orderTierTiming(http), ...(isStale ? ageHeader(services) : [])];
 }
 
 /** Runs a feature's query as a linearizable read, and answers the request with the rows as rendered by `show`. */

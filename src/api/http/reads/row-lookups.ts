@@ -1,20 +1,16 @@
 /**
- * Looks up one row that stops changing once it reaches a final state, such as a cancelled order. A final row can
- * therefore be served even from a stale replica. To report a row as active or missing, the replica must have every
+ * Looks up one row, such as an order or a hold. Unless the client has asked for stale data, the answer includes every
  * change that was acknowledged before the read began. The lookup reads from:
  *
  * 1. With a lease: any replica that has reached the last position that this front-end acknowledged. No leader is
  *    involved.
  * 2. Without a lease: any replica that has reached the position that the leader confirms (a read barrier).
- * 3. If neither is possible, because no majority answers: any replica. Then `RowLookup.inOldState` says what may be
- *    shown.
  *
- * Lists are read in the same way, by order-lists.ts.
+ * If neither answers by the deadline, the read fails. Lists are read in the same way, by order-lists.ts.
  */
 
 import type { Position } from "../../../lib/units.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { type NodeHttpContext, readDeadlineMs } from "../request/http-context.ts";
 import { queryLimits } from "../request/limits.ts";
 import type { HeldLease } from "../services/read-positions.ts";
@@ -33,10 +29,10 @@ export interface RowLookup<Row> {
    */
   readonly decode: (rows: Uint8Array) => Row | undefined;
   /**
-   * How a row from a possibly stale state may be used. A `final` row can no longer change, and an `aged` row is shown
-   * with an `Age` header. An `unusable` row is shown only if the client asked for stale data.
+   * Set if `answer` shows only fields that never change. Any replica that has the row may then answer. Only a current
+   * state can show that the row is missing.
    */
-  readonly inOldState: (row: Row) => "final" | "aged" | "unusable";
+  readonly showsFixedFields?: boolean;
   readonly answer: (found: FoundRow<Row>) => void;
 }
 
@@ -45,17 +41,13 @@ export interface FoundRow<Row> {
   readonly row: Row | undefined;
   /** The log position of the replica's state. */
   readonly position: Position;
-  /** Whether the answer may be stale. */
-  readonly aged: boolean;
 }
-
-type DecodedAnswer<Row> = Omit<FoundRow<Row>, "aged">;
 
 /** Decodes a replica's answer to the lookup. Returns undefined if the query failed or its rows are corrupt. */
 function decodeAnswer<Row>(
   { decode, http, query }: RowLookup<Row>,
   found: ReadResult,
-): DecodedAnswer<Row> | undefined {
+): FoundRow<Row> | undefined {
   if (found.kind === "failed") return undefined;
   return tryDecode(() => {
     const row = decode(found.rows);
@@ -67,6 +59,17 @@ function decodeAnswer<Row>(
     });
     return { row, position: found.position };
   });
+}
+
+function createAnswerHandler<Row>(
+  lookup: RowLookup<Row>,
+  otherwise: () => void,
+): (found: ReadResult) => void {
+  return (result) => {
+    const found = decodeAnswer(lookup, result);
+    if (found === undefined) otherwise();
+    else lookup.answer(found);
+  };
 }
 
 export class RowLookups {
@@ -83,7 +86,11 @@ export class RowLookups {
    * reply instead.
    */
   run<Row>(lookup: RowLookup<Row>): void {
-    if (lookup.consistency.stale) this.#readLastKnown(lookup);
+    if (lookup.consistency.stale) this.#readAnyState(lookup, lookup.answer);
+    else if (lookup.showsFixedFields)
+      this.#readAnyState(lookup, (found) =>
+        found.row === undefined ? this.#readLinearizable(lookup) : lookup.answer(found),
+      );
     else this.#readLinearizable(lookup);
   }
 
@@ -92,22 +99,18 @@ export class RowLookups {
     const otherwise = (): void => this.#readAtLeaderConfirmedPosition(lookup);
     const untilMs = http.startedMs + queryLimits.leasedOrderMs;
     const ask = (at: Position): void => {
-      const answered = this.#lease.whileHeld(this.#createAnswerHandler(lookup, otherwise), otherwise);
+      const answered = this.#lease.whileHeld(createAnswerHandler(lookup, otherwise), otherwise);
       this.#queryReplica(lookup, at, untilMs, answered);
     };
     this.#lease.whenCurrent(http.startedMs, ask, otherwise);
   }
 
   #readAtLeaderConfirmedPosition<Row>(lookup: RowLookup<Row>): void {
-    const { replicas, barriers } = this.#services;
-    const otherwise = (): void => this.#readLastKnown(lookup);
-    // If this front-end has been without a leader for some time, do not wait for one to confirm the current position.
-    // Read the last known state instead.
-    if (replicas.leaderlessMs >= requestTimeouts.leaderlessMs) return otherwise();
-    const untilMs = lookup.http.startedMs + queryLimits.currentOrderMs;
-    return barriers.getPosition(untilMs, (at) => {
-      if (at === undefined) otherwise();
-      else this.#queryReplica(lookup, at, untilMs, this.#createAnswerHandler(lookup, otherwise));
+    const untilMs = readDeadlineMs(lookup.http);
+    const fail = (): void => failRead(lookup.http, lookup.consistency);
+    this.#services.barriers.getPosition(untilMs, (at) => {
+      if (at === undefined) fail();
+      else this.#queryReplica(lookup, at, untilMs, createAnswerHandler(lookup, fail));
     });
   }
 
@@ -122,25 +125,11 @@ export class RowLookups {
     this.#services.replicas.ask(query, freshness, "replica", untilMs, onAnswer);
   }
 
-  #createAnswerHandler<Row>(lookup: RowLookup<Row>, otherwise: () => void): (found: ReadResult) => void {
-    return (result) => {
-      const found = decodeAnswer(lookup, result);
-      if (found === undefined) otherwise();
-      else lookup.answer({ ...found, aged: false });
-    };
-  }
-
-  /** Answers from any replica's last known state, which may be stale. */
-  #readLastKnown<Row>(lookup: RowLookup<Row>): void {
+  /** Passes `then` the row from any replica that has reached the client's `atLeast` position. The row may be stale. */
+  #readAnyState<Row>(lookup: RowLookup<Row>, then: (found: FoundRow<Row>) => void): void {
     const { http, query, consistency } = lookup;
-    const { stale } = consistency;
+    const onAnswer = createAnswerHandler({ ...lookup, answer: then }, () => failRead(http, consistency));
     const freshness = freshnessAt(consistency.atLeast);
-    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), (result) => {
-      const found = decodeAnswer(lookup, result);
-      // Do not trust "not found" from a stale replica, because the row may exist in the current state.
-      const worth = found?.row === undefined ? "unusable" : lookup.inOldState(found.row);
-      if (found === undefined || (worth === "unusable" && !stale)) failRead(http, consistency);
-      else lookup.answer({ ...found, aged: stale || worth !== "final" });
-    });
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(http), onAnswer);
   }
 }

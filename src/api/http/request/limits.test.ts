@@ -8,7 +8,7 @@ import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { batchLimits, cacheLimits, httpLimits, outboxLimits, queryLimits, sessionLimits } from "./limits.ts";
 
-const { slowAfterMs, leasedOrderMs, currentOrderMs, staleSwitches, catalogSwitches } = queryLimits;
+const { slowAfterMs, leasedOrderMs, staleSwitches, catalogSwitches } = queryLimits;
 const { bodyBytes, ordersPerBatch, nameCodePoints } = requestLimits;
 const { readDeadlineMs, deadlineMs } = requestTimeouts;
 /**
@@ -26,9 +26,9 @@ const limitInvariants: Readonly<Record<string, boolean>> = {
   "a full frame of read requests takes at most 1 MiB":
     queryLimits.requestsPerFrame * readRequestBytesMax <= 1024 * 1024,
   "an order lookup under a lease has time to switch away from a slow replica": slowAfterMs < leasedOrderMs,
-  "an order lookup that fails under a lease has time left to ask the leader": leasedOrderMs < currentOrderMs,
-  "an order lookup without a leader has time left to ask several replicas for stale data":
-    currentOrderMs + slowAfterMs * (staleSwitches + 1) < readDeadlineMs,
+  "an order lookup that fails under a lease has time left to ask the leader, and then two replicas":
+    leasedOrderMs + 2 * slowAfterMs < readDeadlineMs,
+  "a stale read has time to ask several replicas": slowAfterMs * (staleSwitches + 1) < readDeadlineMs,
   "a read that waited for stopped catalogs has time left to ask a replica":
     slowAfterMs * (catalogSwitches + 1) < readDeadlineMs,
   "a list request that waited for stopped catalogs has time left to ask a replica":

@@ -88,11 +88,6 @@ export const queryLimits = {
    * current read position from the leader, and asks again.
    */
   leasedOrderMs: 500,
-  /**
-   * How long after a request's arrival the front-end tries to read an order's current status. It then shows the last
-   * known status.
-   */
-  currentOrderMs: 2_000,
   /** Maximum number of read requests in one network frame. Further requests are sent in further frames. */
   requestsPerFrame: 500,
 } as const;

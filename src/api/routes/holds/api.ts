@@ -66,12 +66,9 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
     query: { kind: "hold", hold },
     consistency,
     decode: (rows) => readRows(rows, holdRow)[0],
-    // A possibly stale answer is usable only if it says that the hold has ended, because that is final. A hold that it
-    // shows as active may have ended since.
-    inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
-    answer({ row, position, aged }) {
+    answer({ row, position }) {
       const show = (found: HoldRow | undefined): void => {
-        const headers = addPositionHeader(uncachedHeaders(context, http, aged), position);
+        const headers = addPositionHeader(uncachedHeaders(context, http, consistency.stale), position);
         if (found === undefined || !isVisibleToCaller(http, found))
           respondProblem(http, refusalToProblem(context, { reason: "hold-not-found" }), headers);
         else

@@ -215,7 +215,7 @@ test("requests for holds get 503 until the market adopts a rules version that su
   assert.equal((await world.post("/holds", oneFishOrder)).status, 200);
 });
 
-test("without a leader, a released hold can be read normally, but reading an active hold requires `consistency=stale`", async (t) => {
+test("without a leader, reading a hold requires `consistency=stale`, even if the hold has ended", async (t) => {
   const world = await startWorldForTest(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
   const [first, second] = [
@@ -232,10 +232,9 @@ test("without a leader, a released hold can be read normally, but reading an act
   await until("nobody leads", () =>
     world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
   );
-  const shown = await world.get(released);
-  assert.deepEqual([shown.body.data.status, shown.headers.get("age")], ["released", null]);
-  assert.equal((await world.get(active)).status, 503);
-  assert.equal((await world.get(`/holds/${"0".repeat(32)}`)).status, 503);
+  const reads = [released, active, `/holds/${"0".repeat(32)}`].map((path) => world.get(path));
+  for (const { status } of await Promise.all(reads)) assert.equal(status, 503);
+  assert.equal((await world.get(`${released}?consistency=stale`)).body.data.status, "released");
   const stale = await world.get(`${active}?consistency=stale`);
   assert.equal(stale.body.data.status, "active");
   assert.match(stale.headers.get("age") ?? "", /^[0-9]+$/);

@@ -14,7 +14,7 @@ import { LiveStreams } from "./live-streams.ts";
 import { eventStreamType } from "./stream-connections.ts";
 
 const eventStreamSchema = describe(
-  'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures may be out of date, for example because no leader answers.',
+  'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. If the current stock cannot be read, for example because no leader answers, an open stream repeats its last figures with `"stale":true`, and a new request gets 503.',
   string,
 );
 

@@ -172,74 +172,86 @@ export class LiveStreams implements BackgroundHooks {
     const startedMs = now();
     const [at, outdated] = await new Promise<[Position | undefined, StockStream[]]>((resolve) => {
       const begin = (isLeased: boolean) => (current: Position | undefined) =>
-        resolve([current, this.#publishUnchangedStreams(current, isLeased, isUpdate)]);
+        resolve([
+          current,
+          current === undefined ? [] : this.#publishUnchangedStreams(current, isLeased, isUpdate),
+        ]);
       lease.whenCurrent(startedMs, begin(true), () =>
         barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
       );
     });
-    // Read the most outdated streams first. If this round runs out of time, the streams that it missed come first in
-    // the next round.
-    const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
-    const deadlineMs = now() + liveLimits.staleAfterMs;
-    const readQueued = async (): Promise<void> => {
-      for (const stream of queue) await this.#readStreamStock(stream, at, deadlineMs);
-    };
-    await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
+    if (at === undefined) for (const stream of this.#streams.values()) this.#reportFailedRead(stream);
+    else await this.#readStreams(outdated, at);
     this.#isInRound = false;
     if (!isUpdate) return;
     const items = outdated.reduce((sum, { stock }) => sum + (stock?.dependencies.length ?? 0), 0);
     this.#updateAtMs = startedMs + Math.max(liveLimits.updateMs, (items * 1_000) / liveLimits.itemsPerSecond);
   }
 
+  async #readStreams(outdated: StockStream[], at: Position): Promise<void> {
+    // Read the most outdated streams first. If this round runs out of time, the streams that it missed come first in
+    // the next round.
+    const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
+    const deadlineMs = this.#context.now() + liveLimits.staleAfterMs;
+    const readQueued = async (): Promise<void> => {
+      for (const stream of queue) await this.#readStreamStock(stream, at, deadlineMs);
+    };
+    await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
+  }
+
   /**
    * Sends the known stock to each stream's subscribers if it is still current at log position `at`. Returns the other
    * streams, whose stock must be read again.
    */
-  #publishUnchangedStreams(at: Position | undefined, isLeased: boolean, isUpdate: boolean): StockStream[] {
+  #publishUnchangedStreams(at: Position, isLeased: boolean, isUpdate: boolean): StockStream[] {
     const { lease } = this.#context;
     const outdated: StockStream[] = [];
     for (const stream of this.#streams.values()) {
       const { stock, subject } = stream;
       if (stock === undefined) outdated.push(stream);
-      else if (at === undefined) this.#publishStock(stream, stock, true);
       else if (
         stock.oldest >= at ||
         (isLeased && lease.cache.isUnchanged(stock.oldest, stock.dependencies, subject.kind === "product"))
       )
-        this.#publishStock(stream, stock, false);
+        this.#publishStock(stream, stock);
       else if (isUpdate) outdated.push(stream);
     }
     return outdated;
   }
 
-  /** Reads a stream's stock. `at` is undefined if no leader answers; any state is then accepted, and marked stale. */
-  async #readStreamStock(stream: StockStream, at: Position | undefined, deadlineMs: number): Promise<void> {
+  async #readStreamStock(stream: StockStream, at: Position, deadlineMs: number): Promise<void> {
     const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
-    const atLeast = position(Math.max(at ?? bootstrapPosition, stream.atLeast));
+    const atLeast = position(Math.max(at, stream.atLeast));
     const isInTime = now() < deadlineMs;
     if (isInTime) this.#readCount++;
     const stock = isInTime ? await readStock(replicas, stream.subject, atLeast, deadlineMs) : undefined;
     stream.atLeast = stock?.newest ?? stream.atLeast;
-    if (stock?.items !== undefined) this.#publishStock(stream, stock, at === undefined);
-    else if (stock !== undefined && at !== undefined) this.#endStream(stream);
-    else if (stream.stock !== undefined) this.#publishStock(stream, stream.stock, true);
-    else
-      for (const page of this.#takeWaitingConnections(stream))
-        this.#connections.refuse(page, stockUnavailableProblem);
+    if (stock === undefined) this.#reportFailedRead(stream);
+    else if (stock.items === undefined) this.#endStream(stream);
+    else this.#publishStock(stream, stock);
   }
 
-  #publishStock(stream: StockStream, stock: StockSnapshot, isStale: boolean): void {
-    if (stock.items !== stream.stock?.items || isStale !== stream.isStale)
-      this.#broadcastEvent(stream, encodeEvent(`{"items":${stock.items}${isStale ? ',"stale":true' : ""}}`));
+  #publishStock(stream: StockStream, stock: StockSnapshot): void {
+    if (stock.items !== stream.stock?.items || stream.isStale)
+      this.#broadcastEvent(stream, encodeEvent(`{"items":${stock.items}}`));
     stream.stock = stock;
-    stream.isStale = isStale;
+    stream.isStale = false;
     for (const page of this.#takeWaitingConnections(stream))
-      this.#connections.begin(page, this.#replyHeaders(page, stock.oldest, isStale));
+      this.#connections.begin(page, this.#replyHeaders(page, stock.oldest));
   }
 
-  #replyHeaders({ http }: StreamConnection, at: Position, isStale: boolean): string[] {
-    return addPositionHeader(uncachedHeaders(this.#context, http, isStale), at);
+  /** Refuses the new subscribers, and tells the others that the stream's last figures may be out of date. */
+  #reportFailedRead(stream: StockStream): void {
+    for (const page of this.#takeWaitingConnections(stream))
+      this.#connections.refuse(page, stockUnavailableProblem);
+    if (stream.stock === undefined || stream.isStale) return;
+    stream.isStale = true;
+    this.#broadcastEvent(stream, encodeEvent(`{"items":${stream.stock.items},"stale":true}`));
+  }
+
+  #replyHeaders({ http }: StreamConnection, at: Position): string[] {
+    return addPositionHeader(uncachedHeaders(this.#context, http, false), at);
   }
 
   /** Ends a stream whose item or product does not exist, or no longer exists. */
@@ -248,7 +260,7 @@ export class LiveStreams implements BackgroundHooks {
       this.#connections.refuse(
         page,
         targetNotFoundProblem(stream.subject),
-        this.#replyHeaders(page, stream.atLeast, false),
+        this.#replyHeaders(page, stream.atLeast),
       );
     // Keep the subscribers who connected after this update round began. The item may have been created just before they
     // connected, so they wait for the next round.

@@ -1,5 +1,5 @@
 /**
- * Tests that a cancelled order is never shown as active from a lagging replica, unless the reply is marked as stale.
+ * Tests that a cancelled order is never shown as active from a lagging replica, unless the client asks for stale data.
  */
 import assert from "node:assert/strict";
 import { afterEach, describe, test } from "node:test";
@@ -29,7 +29,7 @@ async function placeAndCancelOrder(world: World): Promise<CancelledOrder> {
   return { path, before };
 }
 
-/** Returns the order's status in a reply, and the reply's Age header, which is null unless the reply may be stale. */
+/** Returns the order's status in a reply, and the reply's Age header, which only a stale read has. */
 const statusAndAge = ({ body, headers }: Answer) => [body.data.status, headers.get("age")];
 const freshlyCancelled = ["cancelled", null];
 
@@ -87,24 +87,20 @@ describe("reading an order through a front-end that has no lease", () => {
     assert.deepEqual(statusAndAge(await reading), freshlyCancelled);
   });
 
-  test("without a leader, a possibly stale order is returned with an Age header, and an unknown order gets 503 instead of 404", async () => {
+  test("without a leader, an active, a cancelled and an unknown order get 503, unless the client asks for stale data", async () => {
     const { path, before } = await placeAndCancelOrder(world);
+    const { body } = await world.post("/orders", { name: "FishCo", quantity: 1 });
     world.replicas[2]?.lead(1, undefined, false);
     await until("nobody leads", () =>
       world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
     );
-    assert.deepEqual(statusAndAge(await world.get(path)), freshlyCancelled);
+    const paths = [`/orders/${body.data.order_number}`, path, "/orders/99999"];
+    for (const { status } of await Promise.all(paths.map((each) => world.get(each))))
+      assert.equal(status, 503);
     freezeReplicasAt(world.replicas, before);
-    const [status, age] = statusAndAge(await world.get(path));
+    const [status, age] = statusAndAge(await world.get(`${path}?consistency=stale`));
     assert.equal(status, "filled");
     assert.ok(Number(age) >= Math.floor(requestTimeouts.leaderlessMs / 1_000));
-    const startedMs = performance.now();
-    assert.equal((await world.get("/orders/99999")).status, 503);
-    assert.equal((await world.get(path)).body.data.status, "filled");
-    assert.ok(
-      performance.now() - startedMs < requestTimeouts.leaderlessMs,
-      "nobody waits for a leader for ever",
-    );
     // Restore a leader, because the front-end then shuts down faster.
     world.replicas[2]?.lead(2, 3, true);
   });

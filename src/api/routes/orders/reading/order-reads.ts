@@ -25,17 +25,19 @@ export function lookUpOrder({
   const maySee = maySeeCustomer(context, http, number, query.secret);
   if (typeof maySee !== "boolean") return rejectRequest(http, maySee);
   const seesCustomer = maySee || http.translator?.omitsCustomer === true;
+  // A dialect shows an order as it was placed (`findOrder`).
+  const isDialectQuery = http.translator !== undefined;
   return context.lookups.run({
     http,
     query: { kind: "order", number },
     consistency,
     decode: (rows) => readOrders(rows)[0],
-    inOldState: ({ cancellation }) => (cancellation === undefined ? "aged" : "final"),
-    answer({ row: state, position: at, aged }) {
-      const headers = uncachedHeaders(context, http, aged);
+    showsFixedFields: isDialectQuery,
+    answer({ row: state, position: at }) {
+      const headers = uncachedHeaders(context, http, consistency.stale);
       if (state === undefined || !isVisibleToCaller(http, state.order))
         return respondProblem(http, orderNotFound(number), addPositionHeader(headers, at));
-      const { position } = state.cancellation ?? state.order;
+      const { position } = isDialectQuery ? state.order : (state.cancellation ?? state.order);
       const visible = seesCustomer ? state : redactForStrangers(state);
       return respondData(
         http,
