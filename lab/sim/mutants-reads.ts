@@ -178,6 +178,17 @@ export const readMutants: MutantTable = {
     from: 'else this.#queryAndAnswer(read, freshnessAt(at), "catalog");',
     to: 'else this.#queryAndAnswer(read, { kind: "stale" }, "catalog");',
   },
+  "late-lookup-from-any-replica": {
+    rule: "a look-up of an order or a hold fails if no current replica answers in time",
+    file: "api/http/reads/row-lookups.ts",
+    from: `const untilMs = readDeadlineMs(lookup.http);
+    const fail = (): void => failRead(lookup.http, lookup.consistency);`,
+    to: `const untilMs = lookup.http.startedMs + 2_000;
+    const fail = (): void =>
+      this.#readAnyState(lookup, (found) =>
+        found.row === undefined ? failRead(lookup.http, lookup.consistency) : lookup.answer(found),
+      );`,
+  },
   "barrier-not-applied": {
     rule: "a read is served only after the entries up to its barrier are applied",
     file: "processes/replica/replica.ts",

@@ -12,7 +12,7 @@ import { isAlive } from "../harness/processes.ts";
 import { poll } from "../harness/wait.ts";
 import { chooseTargets, NoFaultTarget } from "./choose-targets.ts";
 import { type FaultAction, type FaultKind, faultKinds } from "./fault-kinds.ts";
-import { type LinkFaultKind, planLinkFault } from "./link-faults.ts";
+import { type LinkFaultKind, planLinkFault, planPartition } from "./link-faults.ts";
 import { flipBit, logFiles, loseDisk, tearLog } from "./log-damage.ts";
 import type { ResizableDisk } from "./resizable-disk.ts";
 import { maxMinoritySize, type PlannedFault } from "./schedule.ts";
@@ -209,7 +209,10 @@ export class FaultInjector {
   async #degradeLinks({ kind, rows, cluster, random, lastsMs }: FaultContext): Promise<string> {
     const { name } = present(rows[0], "a replica");
     const others = cluster.processes.map((row) => row.name).filter((other) => other !== name);
-    const { description, cuts, slow } = planLinkFault(kind as LinkFaultKind, name, others, random);
+    const { description, cuts, slow } =
+      kind === "isolate-pair"
+        ? planPartition(rows, cluster.processes)
+        : planLinkFault(kind as LinkFaultKind, name, others, random);
     try {
       for (const { from, to } of cuts) await this.#market.ask({ verb: "cut", a: from, b: to, oneWay: true });
       if (slow !== undefined) await this.#market.ask({ verb: "slow", name, ...slow });

@@ -16,6 +16,7 @@ export const rolesByTarget = {
   catalog: ["catalog"],
   "leader and follower": ["leader", "follower"],
   "leader and front-end": ["leader", "front-end"],
+  "follower and front-end": ["follower", "front-end"],
   "follower and catalog": ["follower", "catalog"],
   "all front-ends": ["front-end"],
   "all catalogs": ["catalog"],
@@ -68,7 +69,12 @@ function defineFault(
 }
 
 const replicaTargets = ["leader", "follower"] as const;
-const pairTargets = ["leader and follower", "leader and front-end", "follower and catalog"] as const;
+const pairTargets = [
+  "leader and follower",
+  "leader and front-end",
+  "follower and front-end",
+  "follower and catalog",
+] as const;
 const pauseDuration = { lasts: [100, 5_000] } as const;
 const linkFaultOptions = { lasts: [300, 5_000], affects: "links" } as const;
 
@@ -128,6 +134,14 @@ export const faultKinds = {
     "a replica isolated in one direction",
     replicaTargets,
     linkFaultOptions,
+  ),
+  // The majority goes on, so the only replica that this front-end reaches falls behind. The fault outlasts a read's
+  // deadline.
+  "isolate-pair": defineFault(
+    "degrade-links",
+    "a follower and a front-end isolated together from all other processes",
+    ["follower and front-end"],
+    { ...linkFaultOptions, lasts: [3_500, 6_000] },
   ),
   "slow-links": defineFault("degrade-links", "a replica's links delayed", replicaTargets, linkFaultOptions),
   "lossy-links": defineFault(

@@ -1,9 +1,10 @@
 /**
- * Plans a network fault for one replica: which of its links are cut or slowed. This module only draws the plan. The
- * supervisor applies it with `cut` and `slow`, and `heal` undoes it.
+ * Plans a network fault for one replica, or for a replica and a front-end: which links are cut or slowed. This module
+ * only draws the plan. The supervisor applies it with `cut` and `slow`, and `heal` undoes it.
  */
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
+import type { ProcessRow } from "../harness/market.ts";
 
 /**
  * For each kind of link cut: whether the replica is cut off from one other process or from all, and whether only in one
@@ -26,8 +27,24 @@ export interface LinkFaultPlan {
   readonly slow?: { readonly delayMs: number; readonly loss: number };
 }
 
+type Peer = Pick<ProcessRow, "name" | "role">;
+
 const linkDelayRangeMs = { low: 5, high: 400 } as const;
 const maxLossProbability = 0.3;
+
+/** Cuts all links between `group` and the other `processes`. Two front-ends have no link. */
+export function planPartition(group: readonly Peer[], processes: readonly Peer[]): LinkFaultPlan {
+  const others = processes.filter(({ name }) => !group.some((member) => member.name === name));
+  const cuts = group.flatMap(({ name, role }) =>
+    others
+      .filter((peer) => role !== "frontend" || peer.role !== "frontend")
+      .flatMap((peer) => [
+        { from: name, to: peer.name },
+        { from: peer.name, to: name },
+      ]),
+  );
+  return { description: "to and from all others", cuts };
+}
 
 /** Plans a link fault for the replica `name`; `others` are all processes that it communicates with, at least one. */
 export function planLinkFault(

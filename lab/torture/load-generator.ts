@@ -1,7 +1,7 @@
 /**
  * Generates load at several front-ends until it is stopped. There are four kinds of client:
- * - *Writers* place orders of one or more items, and cancel some of them. They sometimes read their order or item at
- *   another front-end.
+ * - *Writers* place orders of one or more items, and cancel some of them. They read a cancelled order at every
+ *   front-end, and sometimes read their order or item at another front-end.
  * - *Readers* read hot and cold items, lists and orders, first at one front-end and then at another.
  * - *Cross readers* look for disagreement between front-ends. They poll one front-end until an item changes or the next
  *   order appears. Then they at once read that order, or that item and a list with it, at another front-end.
@@ -13,7 +13,7 @@ import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
 import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { Pacer } from "../shopper/pacer.ts";
-import type { Endpoint, OperationRecorder } from "./operation-recorder.ts";
+import type { Endpoint, OperationRecorder, PlacedOrder } from "./operation-recorder.ts";
 import { PipelinedReader } from "./pipelined-reader.ts";
 import { hotItems, itemNames, topicOf, topics } from "./test-market.ts";
 
@@ -46,6 +46,12 @@ const hotItemProbability = 0.7;
 /** After each line of a random order, the probability that another line follows. */
 const extraLineProbability = 0.15;
 const cancelProbability = 0.2;
+/**
+ * The share of cancellations that take the order just placed. The others take an older order, which a replica that has
+ * fallen behind still has as active.
+ */
+const newestOrderShare = 0.3;
+const cancellableOrdersMax = 1_000;
 const finalQueryClientCount = 32;
 
 /** A client that repeats one step until the load stops. */
@@ -61,6 +67,7 @@ export class LoadGenerator {
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[] = [];
   readonly #pipelinedReaders: PipelinedReader[] = [];
+  readonly #cancellableOrders: PlacedOrder[] = [];
   readonly #backgroundRequests = new Set<Promise<unknown>>();
   /** The first unexpected error of any client. It stops the load, and `waitForOrders` and `stop` rethrow it. */
   #failure: unknown;
@@ -163,13 +170,26 @@ export class LoadGenerator {
     const other = this.#recorder.nextEndpoint(endpoint);
     // Cancel only orders of rarely used items: cancellations would make the linearizability search on a busy item too
     // expensive.
-    if (dice > 1 - cancelProbability && !lines.some((one) => hotItems.includes(one.name))) {
-      this.#runInBackground(this.#recorder.cancel(client, other, placed));
-      return;
+    if (!lines.some((one) => hotItems.includes(one.name))) {
+      const orders = this.#cancellableOrders;
+      if (orders.push(placed) > cancellableOrdersMax) orders.shift();
+      if (dice > 1 - cancelProbability) {
+        const index =
+          random() < newestOrderShare ? orders.length - 1 : integerBetween(random, 0, orders.length - 1);
+        const order = present(orders.splice(index, 1)[0], "an order");
+        this.#runInBackground(this.#cancelAndRead(client, random() < 0.5 ? endpoint : other, order));
+      }
     }
     if (dice > 0.1) return;
     if (dice < 0.05) this.#runInBackground(this.#recorder.query(client, other, placed.number));
     else this.#runInBackground(this.#recorder.lookUpItem(client, other, name));
+  }
+
+  /** Reads the order at every front-end as soon as it is cancelled, while some replicas may still lack the cancellation. */
+  async #cancelAndRead(client: number, endpoint: Endpoint, placed: PlacedOrder): Promise<void> {
+    const recorder = this.#recorder;
+    await recorder.cancel(client, endpoint, placed);
+    await Promise.all(recorder.endpoints.map((each) => recorder.query(client, each, placed.number)));
   }
 
   async #runReaderStep({ client, endpoint, random }: LoadClient): Promise<void> {

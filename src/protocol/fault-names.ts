@@ -20,6 +20,7 @@ export const faultNames = [
   "cut-one-way",
   "isolate",
   "isolate-one-way",
+  "isolate-pair",
   "slow-links",
   "lossy-links",
   "failed-sync",

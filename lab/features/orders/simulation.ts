@@ -6,7 +6,9 @@
 import { parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
+import type { Clients } from "../../sim/market/clients.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
+import { readOrder } from "../../sim/market/reads.ts";
 import { writeWithNewKey } from "../../sim/market/retried-write.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { jsonRequest, linePrice, verifiedLines, type Write } from "../../sim/market/writes.ts";
@@ -46,9 +48,9 @@ export const simulation: Simulation<Situation> = {
     const placed: PlacedOrder[] = [];
     const cancel = (client: number): void => {
       if (placed.length === 0) return;
-      const write = cancelOrderWrite(schedule.pick(placed));
+      const order = schedule.pick(placed);
       // Sometimes two clients cancel the same order at the same time, and one of them must be refused.
-      for (let i = schedule.chance(0.2) ? 2 : 1; i > 0; i--) void writeWithNewKey(clients, client, write);
+      for (let i = schedule.chance(0.2) ? 2 : 1; i > 0; i--) void cancelAndRead(clients, client, order);
     };
     const sendBatch = (client: number): void => {
       const length = schedule.between(2, schedule.pick(batchSizeLimits));
@@ -76,6 +78,13 @@ export const simulation: Simulation<Situation> = {
     };
   },
 };
+
+/** Reads the order at every front-end as soon as it is cancelled, while some replicas may still lack the cancellation. */
+async function cancelAndRead(clients: Clients, client: number, order: PlacedOrder): Promise<void> {
+  const answer = await writeWithNewKey(clients, client, cancelOrderWrite(order));
+  if (answer?.status !== 200 || clients.isStopped) return;
+  for (const port of clients.ports) void readOrder(clients, client, port, order.number);
+}
 
 function cancelOrderWrite(placed: PlacedOrder): Write {
   const request = (number: number): Request => jsonRequest("POST", `/orders/${number}/cancel`, {});

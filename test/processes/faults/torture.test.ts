@@ -4,6 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { bazaar, bazaarScriptPath, hasExited, waitForExit } from "../../../lab/harness/processes.ts";
 import { allFaultKinds } from "../../../lab/torture/fault-kinds.ts";
@@ -43,6 +46,21 @@ test("`bazaar torture` finds no violated guarantee under any kind of fault, and 
   assert.ok(struck >= 2, `only ${struck} faults were injected`);
   assert.ok(operations.ordersPlaced > 100 && operations.reads > 100, JSON.stringify(operations));
   t.diagnostic(`seed ${seed}: ${struck} faults, ${operations.judged} operations judged`);
+});
+
+test("`bazaar torture` finds the deliberate bug that answers a late look-up from any replica", async (t) => {
+  const hooks = new URL("mutant-hooks.test-support.ts?late-lookup-from-any-replica", import.meta.url);
+  // A run that finds an anomaly keeps its files.
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-mutant-"));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const env = { ...process.env, NODE_OPTIONS: `--import=${hooks.href}`, TMPDIR: directory };
+  const flags = "torture --seed 3 --seconds 8 --faults isolate-pair --json".split(" ");
+  const { code, stdout, stderr } = await waitForExit(
+    spawn(process.execPath, [bazaarScriptPath, ...flags], { env }),
+  );
+  assert.equal(code, 3, `${stdout}${stderr}`);
+  const { anomalies } = JSON.parse(stdout) as TortureReport;
+  assert.match(anomalies.join("\n"), /order \d+ is shown as not cancelled/);
 });
 
 /** Runs a command in a mount namespace of its own, in which /proc is empty. */
