@@ -3,7 +3,7 @@
  *
  * Changes made after the backup are lost, but clients may still have log positions, order numbers and idempotency keys
  * from that period. The restored market's log positions therefore start far above any that the original market can have
- * reached. A lost order number is reused unless it appears in an archive.
+ * reached. Its order numbers skip the lost ones too, as recovery/plan/skipped-numbers.ts decides.
  */
 export interface Restoration {
   /**
@@ -13,8 +13,8 @@ export interface Restoration {
   readonly backupPosition: number;
   readonly backupOrders: number;
   /**
-   * After a restore from an archive: the number that the first new order gets. The numbers of the dropped orders, from
-   * `backupOrders` up to this one, are skipped.
+   * The number that the first new order gets. The numbers from `backupOrders` up to this one are skipped. Versions
+   * before 2.0 wrote this field only for a restore from an archive.
    */
   readonly nextOrder?: number;
   /** The restored market's new commands get log positions above this one. */

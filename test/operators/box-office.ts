@@ -17,9 +17,10 @@ import {
   restoreMarket,
 } from "../../src/app/schema.ts";
 import { formatHash } from "../../src/lib/hash128.ts";
-import { logIndex, orderNumber, replicaId, term } from "../../src/lib/units.ts";
+import { logIndex, type OrderNumber, orderNumber, replicaId, term } from "../../src/lib/units.ts";
 import type { MarketDefinition } from "../../src/market/definition/definition.ts";
-import { marketState } from "../../src/market/state/market.ts";
+import { type Market, marketState, rowsOf } from "../../src/market/state/market.ts";
+import { nextUnskippedNumber, skippedOrdersTable } from "../../src/market/tables/skipped-orders.ts";
 import { readMarketOrigin } from "../../src/processes/inspection/market-origin.ts";
 import { replicaFilesOf } from "../../src/processes/inspection/replica-files.ts";
 import { formatReplica } from "../../src/processes/replica/format-replica.ts";
@@ -60,6 +61,16 @@ export const seatsMarket: MarketDefinition = {
     quantity: 1,
   })),
 };
+
+export function listOrderNumbers(market: Market): readonly OrderNumber[] {
+  const skipped = rowsOf(market, skippedOrdersTable).all();
+  const numbers: OrderNumber[] = [];
+  for (let next = 0; next < market.nextOrder; next++) {
+    next = nextUnskippedNumber(skipped, next);
+    numbers.push(orderNumber(next));
+  }
+  return numbers;
+}
 
 /** Returns a time that is later than everything before this call, and earlier than everything after it. */
 export async function nextDistinctTimeMs(): Promise<number> {
@@ -140,9 +151,7 @@ export class BoxOffice {
   /** Returns the number of every order, keyed by its reference, which is the name of its seat. */
   async orderNumbersBySeat(): Promise<ReadonlyMap<string, number>> {
     const { store, market } = this.#state;
-    const states = await store.ordersNumbered(
-      Array.from({ length: market.nextOrder }, (_, i) => orderNumber(i)),
-    );
+    const states = await store.ordersNumbered(listOrderNumbers(market));
     return new Map(
       states.flatMap((state) => (state ? [[`${state.order.reference}`, state.order.number]] : [])),
     );

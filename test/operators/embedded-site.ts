@@ -20,7 +20,7 @@ import {
   openArchiveNotes,
   readUnacknowledgedWarnings,
 } from "../../src/storage/archive/shipping/local-notes.ts";
-import { BoxOffice, seatsMarket } from "./box-office.ts";
+import { BoxOffice, listOrderNumbers, seatsMarket } from "./box-office.ts";
 import { request, unrevokedKeys } from "./clients.ts";
 import { findStartupRefusal, runArchiveComparison } from "./commands.ts";
 import type { RunningShop, Site } from "./undo-history.ts";
@@ -31,9 +31,7 @@ const { item } = line;
 const webhooksOf = ({ state }: BoxOffice) => rowsOf(state.market, webhooksTable).all();
 
 async function readOrders({ state: { store, market } }: BoxOffice): Promise<readonly Order[]> {
-  const states = await store.ordersNumbered(
-    Array.from({ length: market.nextOrder }, (_, i) => orderNumber(i)),
-  );
+  const states = await store.ordersNumbered(listOrderNumbers(market));
   return states
     .flatMap((state) => state?.order ?? [])
     .map((order) => ({

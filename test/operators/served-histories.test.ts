@@ -130,7 +130,7 @@ test("a snapshot that gives up real sales skips their numbers, and repeats revoc
     keys: 0,
     urls: "https://moved.example/",
     access: "open",
-    next: 3,
+    next: 1_000_003,
   });
   assert.deepEqual(droppedSeats(path), ["seat 51"]);
   assert.match(
@@ -159,7 +159,14 @@ for (const action of ["restore-log", "restore-archive"])
       await world.run(market, ["archive"]);
       const { path, state, said } = await choose(snapshot.path, `${action} served +3 -2`);
       const urls = "https://moved.example/,https://new.example/";
-      assert.deepEqual(state, { customers: ",,ann", refunded: "0", keys: 0, urls, access: "shop", next: 4 });
+      assert.deepEqual(state, {
+        customers: ",,ann",
+        refunded: "0",
+        keys: 0,
+        urls,
+        access: "shop",
+        next: 1_000_004,
+      });
       assert.deepEqual(droppedSeats(path), ["seat 52", "seat 53"]);
       assert.match(
         said,
@@ -180,7 +187,7 @@ longTest("the numbers that a served history may have used beyond damage are skip
   const { world, market, snapshot, choose } = setUp();
   await world.run(market, ["sold", "archive"]);
   truncateSync(present(globSync(`${world.archive}/*/log/*/*/*`).sort().at(-1), "a segment"), 20);
-  assert.equal((await choose(snapshot.path, "restore-log served +2 -0")).state.next, 1_002);
+  assert.equal((await choose(snapshot.path, "restore-log served +2 -0")).state.next, 1_001_002);
 });
 
 longTest("a restored market that has archived nothing can be given up as one that served", async () => {
@@ -190,7 +197,7 @@ longTest("a restored market that has archived nothing can be given up as one tha
   await commit(market, buy(51, "bob"));
   await world.run(market, ["archive"]);
   const { state } = await choose(restored.path, "restore-archive served +3 -2");
-  assert.partialDeepStrictEqual(state, { customers: ",,bob", keys: 0, next: 4 });
+  assert.partialDeepStrictEqual(state, { customers: ",,bob", keys: 0, next: 2_000_004 });
 });
 
 longTest("a served history that has grown since the count is not given up", async () => {
@@ -262,7 +269,7 @@ longTest(
     const { text, state } = await choose(three.path, "restore-log +5 -0");
     assert.match(text, /no leader can be elected/);
     assert.doesNotMatch(text, /A host can start|continue-/);
-    assert.equal(state.next, 5);
+    assert.equal(state.next, 2_000_005);
   },
 );
 

@@ -1,4 +1,4 @@
-/** Skips the order numbers that a point-in-time restore has dropped, so that they are never given to other orders. */
+/** Skips the order numbers that a restore has dropped or may have lost, so that they are never given to other orders. */
 import { varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { command, loadsNothing } from "../../market/core/command.ts";

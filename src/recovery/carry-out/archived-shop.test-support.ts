@@ -93,7 +93,20 @@ export class ArchivedShop {
   }
 
   /** Restores a new market from the archive. The new market writes to the same archive. */
-  async restore(untilMs?: number, ...undo: string[]): Promise<ArchivedShop> {
+  restore(untilMs?: number, ...undo: string[]): Promise<ArchivedShop> {
+    return this.#restore(untilMs, undo, false);
+  }
+
+  /** Restores a market that skips no unknown order numbers, as a built-in market does. */
+  restoreWithoutSkipping(): Promise<ArchivedShop> {
+    return this.#restore(undefined, [], true);
+  }
+
+  async #restore(
+    untilMs: number | undefined,
+    undo: readonly string[],
+    hasWholeLog: boolean,
+  ): Promise<ArchivedShop> {
     const cluster = randomBytes(16).toString("hex");
     const data = join(this.#root, `data-${cluster}`);
     mkdirSync(data);
@@ -104,7 +117,7 @@ export class ArchivedShop {
     const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
     const source = await openSource(
       join(this.#root, this.origin.cluster),
-      { data, until, undo },
+      { data, until, undo, hasWholeLog },
       { print: say, say, progress },
     );
     const store = openMemoryStore();

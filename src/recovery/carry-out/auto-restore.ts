@@ -61,7 +61,7 @@ export async function autoRestore(
     if (!isRetry) await deleteArchiveNotes(data);
     await raiseWarning(notes, warningName, {
       title: "was restored automatically",
-      meaning: `The data directory was empty, and ${marketLocation} ended at ${isoTime(lastMs)}. Later orders are lost, and their units and numbers are given out again.`,
+      meaning: `The data directory was empty, and ${marketLocation} ended at ${isoTime(lastMs)}. Later orders are lost, and their units are on sale again.`,
       advice: "Compare the orders with your payments, and resume keys, sales and webhooks (docs/backups.md).",
     });
     await restoreInto({ ...target, directory: data }, source, output);

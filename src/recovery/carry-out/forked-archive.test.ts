@@ -183,7 +183,7 @@ test("a restore warns of the order numbers in a forked folder, until its histori
     const recorded = { ...output, say: (line: string) => said.push(line) };
     const path = join(location, restored.origin.cluster);
     await (await openSource(path, { data: location, until: undefined }, recorded)).fill(openMemoryStore());
-    return said.filter((line) => line.includes("may reuse its order numbers")).length;
+    return said.filter((line) => line.includes("so the restore does not read it")).length;
   };
   assert.equal(await countWarnings(), 2);
   for (const { id, timeline } of await listHistoriesAt(location, shop.origin.cluster))

@@ -12,12 +12,13 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../lib/assert.ts";
 import { isoTime } from "../../lib/iso-time.ts";
+import { outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
 import { lastArchivedIndex } from "../../storage/archive/maintenance/inventory.ts";
 import { findArchivedMarket } from "../../storage/archive/reading/find-market.ts";
 import { type NamedHistory, readArchivedOrigin } from "../../storage/archive/reading/related-histories.ts";
 import type { ArchivedMarket } from "../../storage/archive/reading/replay.ts";
 import type { ServedHistory } from "../carry-over/given-up-history.ts";
-import { type Choice, sourceOf } from "../plan/choices.ts";
+import { type Choice, readsWholeLog, sourceOf } from "../plan/choices.ts";
 import { isLocal } from "../plan/queries.ts";
 import { listUncarriedSources } from "../plan/uncarried-sources.ts";
 import { refuseUnreadable } from "../report/restore-problems.ts";
@@ -50,7 +51,14 @@ export async function openChoice(
     const path = isLocal(chosen)
       ? await write(await openLocalSource(chosen, survey, scratch, output.say))
       : chosen;
-    const options = { data: directory, until, undo: start.undo ?? [], isTemporary: isLocal(chosen) };
+    const options = {
+      data: directory,
+      until,
+      undo: start.undo ?? [],
+      isTemporary: isLocal(chosen),
+      hasWholeLog: readsWholeLog(choice, facts),
+      notesLocation: start.location ?? outerDataDirectory(start.data),
+    };
     const servedEarlier = await openServedEarlier(choice, survey, output);
     // A restore from an archive lists the sales that it lacks of that archive's other histories. A temporary archive has no
     // other histories, so pass in those of the real one.
@@ -81,7 +89,7 @@ async function openHistoriesToCompare(choice: Choice, { facts }: Survey): Promis
 }
 
 /**
- * Whether, by the counts of orders, a lost order may have the number of a restored or a new order. For example, A and B
+ * Whether, by the counts of orders, a lost order may have the number of a restored order. For example, A and B
  * share orders 1 to 10, A has 12 orders, and B has 15. Restoring A with B as `served` keeps 12 orders and loses 5. New orders
  * skip the numbers of those 5, but the numbers 11 and 12 mean different orders in A and B.
  */

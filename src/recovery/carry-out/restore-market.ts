@@ -58,7 +58,7 @@ export async function restoreInto(
       log.url === undefined ? undefined : (beginLog ?? beginLogOnEngine.bind(undefined, log.url)),
     );
     // A staging copy replaces no market, so nothing is lost.
-    if (!isStaging) printLosses(restoration, mayReuseNumbers, say);
+    if (!isStaging) printLosses(restoration, state, mayReuseNumbers, say);
     const warning = openAccessWarning(origin, state);
     if (warning !== undefined) say(`Warning: ${warning}`);
     // A start decides by this file whether it must ask for the access. `runs` shows that a start has had `--access`.

@@ -44,16 +44,18 @@ import { describeWarning, refuseUnreadable } from "../report/restore-problems.ts
 import { describePlan, describeState, keptCommandsLine } from "../report/restore-text.ts";
 import { isArchiveLocation, openBackupFile } from "../sources/backup-file.ts";
 import { findArchiveDamage } from "../sources/check-archive.ts";
+import { notesLocationOf, openFirstOrderNotes } from "../sources/first-order-notes.ts";
 import { findStartingCopy, replayToRestorePoint, untilNewest } from "../sources/restore-point.ts";
 import { createFullDiskNotifier, type RestoreOutput } from "../sources/restore-progress.ts";
 import { type ArchiveRestore, surveyRestorePoint } from "../survey/survey-restore.ts";
 import { fillFromArchive } from "./fill-from-archive.ts";
+import { skipLostNumbers } from "./skip-lost-numbers.ts";
 
 /** `check` verifies the source, and `fill` loads it into a store. A summary is printed, and damage throws `CommandFailure`. */
 export interface RestoreSource {
   /** Describes the source's market. `origin.cluster` is that market's id. */
   readonly origin: MarketOrigin;
-  /** Whether lost orders may have the numbers of restored or new orders, because a copy of the market ran too. */
+  /** Whether lost orders may have the numbers of restored orders, because a copy of the market ran too. */
   readonly mayReuseNumbers?: boolean;
   /**
    * Says how far a market's log is saved, regardless of `--until`. If the source is `/archive/A`, this reads the source for
@@ -70,18 +72,41 @@ export interface RestoreSource {
  * `servedEarlier`, which had them before. It only lists the missing sales of the histories in `forked`. `isTemporary` says
  * that the archive was written only for this restore, from the local database or log.
  */
-type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "isTemporary" | "forked">;
+type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "isTemporary" | "forked"> & {
+  /** Whether the source or `served` is the market's log, with every acknowledged order. */
+  readonly hasWholeLog?: boolean;
+  /** Where restores leave their notes. The default is beside the source, which does not suit a temporary one. */
+  readonly notesLocation?: string | undefined;
+};
 
 /** Adds the flags of `restore`. `--rules` gives a backup an earlier version of the market's rules, for a downgrade. */
 type SourceFlags = RecoverOptions & {
   readonly data: string;
   readonly until: string | undefined;
   readonly check?: boolean;
+  readonly staging?: boolean;
   readonly rules?: number | undefined;
   readonly undo?: readonly string[];
 };
 
-export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
+/** Every restore opens its source here, so that none can give a lost order's number to a new order. */
+export async function openSource(
+  path: string,
+  flags: SourceFlags,
+  output: RestoreOutput,
+): Promise<RestoreSource> {
+  const source = await openFileOrArchive(path, flags, output);
+  // A staging copy replaces no market, so it loses no order.
+  if (flags.staging) return source;
+  const { hasWholeLog = false, notesLocation = notesLocationOf(path, source.origin) } = flags;
+  const notes = openFirstOrderNotes(notesLocation, source.origin, output.say);
+  return {
+    ...source,
+    fill: async (store) => skipLostNumbers(await source.fill(store), store, notes, hasWholeLog),
+  };
+}
+
+function openFileOrArchive(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
   if (isArchiveLocation(path)) return openArchiveSource(path, flags, output);
   if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, flags, output);
   throw usageFailure(

@@ -4,13 +4,17 @@ import { test } from "node:test";
 import { purchaseForApi } from "../../api/routes/purchases/shown-purchase.ts";
 import { sales } from "../../app/features.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
+import { endImport } from "../../app/reserved-stock.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
+import { importRow } from "../../features/imports/import-rows.ts";
 import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { salesTable, toPublicSale } from "../../features/waiting-room/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { findAllChanges } from "../../storage/store/all-pages.test-support.ts";
 import { ArchivedShop } from "./archived-shop.test-support.ts";
 
@@ -75,9 +79,9 @@ test("a point-in-time restore never reuses the number of an order that it drops,
   await shop.run({ kind: "add-webhook", id: newRequestId(), url: "https://shop.example/" });
 
   const restored = await shop.restore(moment);
-  assert.deepEqual(await runForOutcomes(restored, cancel(1), buy(), cancel(1), cancel(2)), [
+  assert.deepEqual(await runForOutcomes(restored, cancel(1), buy(), cancel(1), cancel(1_000_002)), [
     "order-not-found",
-    2,
+    1_000_002,
     "order-not-found",
     "cancelled",
   ]);
@@ -113,11 +117,28 @@ test("a point-in-time restore keeps a webhook's newest URL, and pauses it", asyn
   assert.partialDeepStrictEqual(rowsOf(market, webhooksTable).all(), [{ url, failure: { isFinal: true } }]);
 });
 
-test("a restore that drops no orders keeps the rules version, so the previous release can still run the market", async (t) => {
-  const shop = await ArchivedShop.create(t, 8);
-  const moment = Date.now();
-  await shop.run(deliver("Rope"));
-  assert.equal((await shop.restore(moment)).state.market.rules.version, 8);
+for (const [rules, afterRestore] of [
+  [8, 9],
+  [9, 9],
+  [latestRules - 1, latestRules - 1],
+] as const)
+  test(`a restore leaves rules ${rules} at ${afterRestore}, so that the earliest release that can skip numbers still runs the market`, async (t) => {
+    const shop = await ArchivedShop.create(t, rules);
+    const moment = Date.now();
+    await shop.run(deliver("Rope"));
+    assert.equal((await shop.restore(moment)).state.market.rules.version, afterRestore);
+  });
+
+test("a restore during an import skips the numbers that the archive may lack", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const writer = new ByteWriter();
+  importRow.write(writer, { kind: "add-item", item: { name: "Vase", priceMinor: 1, quantity: 1 } });
+  const rows = writer.finish();
+  await shop.run({ kind: "stage-import", id: newRequestId(), import: holdId(1), part: 0, rows });
+  await shop.run({ kind: "commit-import", id: newRequestId(), import: holdId(1), parts: 1 });
+  const { market } = (await shop.restore()).state;
+  assert.ok(endImport(market)[Symbol.iterator]().next().value, "the import is unfinished");
+  assert.equal(newOrderNumber(market), 1_000_000);
 });
 
 for (const [rules, afterRestore] of [
@@ -193,7 +214,7 @@ test("after a restore, wrong and duplicate payments are still refused, and the c
     await runForOutcomes(restored, ...payAll({ reference: "second" })),
     Array(3).fill("refund-due"),
   );
-  assert.deepEqual(await runForOutcomes(restored, ...payAll({})), [3, 4, "hold-not-found"]);
+  assert.deepEqual(await runForOutcomes(restored, ...payAll({})), [2_000_003, 2_000_004, "hold-not-found"]);
   const { market, store } = restored.state;
   const recorded = await findAllChanges(store, { key: holdId(later), through: market.position, limit: 9 });
   assert.deepEqual(JSON.stringify(recorded).match(/short|second/g), ["short", "second"]);
@@ -215,7 +236,7 @@ test("a point-in-time restore neither reuses order numbers nor brings back erase
   });
 
   const restored = await shop.restore(moment);
-  assert.deepEqual(await runForOutcomes(restored, buy(), settle(1)), [1_002, "refund-due"]);
+  assert.deepEqual(await runForOutcomes(restored, buy(), settle(1)), [1_001_002, "refund-due"]);
   assert.equal(restored.state.market.items.length, 4);
   assert.deepEqual(kindsInJsonLines(restored.readRestoredFile("dropped-commands.jsonl")), [
     "place",
@@ -236,12 +257,15 @@ test("a second restore does not reuse order numbers issued after the first resto
   const begun = Date.now();
   assert.deepEqual(await runForOutcomes(first, release(1), buy("Lamp", 10), settle(1)), [
     "hold",
-    1,
+    1_000_001,
     "refund-due",
   ]);
-  assert.deepEqual(await runForOutcomes(await first.restore(begun), buy(), settle(1)), [2, "refund-due"]);
+  assert.deepEqual(await runForOutcomes(await first.restore(begun), buy(), settle(1)), [
+    2_000_002,
+    "refund-due",
+  ]);
   const again = await original.restore();
-  assert.deepEqual(await runForOutcomes(again, buy(), settle(1)), [3, "refund-due"]);
+  assert.deepEqual(await runForOutcomes(again, buy(), settle(1)), [3_000_003, "refund-due"]);
   assert.match(again.restoreOutput, /shares this market's history up to position \d+\./);
 });
 

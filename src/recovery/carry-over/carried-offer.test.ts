@@ -36,7 +36,7 @@ longTest(
       [
         { kind: "key-reused" },
         { refusal: { reason: "return-too-large" } },
-        { kind: "placed", order: { number: 2 } },
+        { kind: "placed", order: { number: 1_000_002 } },
       ],
     );
     const lamp = findItem(restored.state.market, item);

@@ -126,7 +126,7 @@ longTest(
     const first = await shop.restore(moment);
     assert.equal(await free(first), "3 free");
     assert.match(first.restoreOutput, /written off shipped units that no restored order accounts for \(1\)/);
-    await first.run(buy(), ship(5, oneUnit));
+    await first.run(buy(), ship(1_000_005, oneUnit));
     await shop.run(tick);
     assert.equal(await free(await first.restore()), "1 free");
     assert.equal(await free(await shop.restore(moment)), "2 free", "a relative's parcel counts too");
@@ -212,7 +212,7 @@ longTest(
     for await (const key of other.objects.list("copies/")) await other.objects.delete(key);
     assert.match(
       (await shop.restore(moment)).restoreOutput,
-      /no usable full copy.*repeat its shipments and refunds/,
+      /no usable full copy.*repeat that copy's shipments and refunds/,
     );
   },
 );
@@ -296,9 +296,9 @@ longTest(
   "a restore never applies another market's cancellation to a different order that has the same number",
   async (t) => {
     const [shop] = await createShopWithOrders(t);
-    const other = await shop.restore();
+    const other = await shop.restoreWithoutSkipping();
     await shop.run(buy());
-    await other.run(buy(), cancel(3));
+    assert.equal((await other.run(buy(), cancel(3))).at(-1)?.kind, "cancelled");
     assert.equal((await readOrderState(await shop.restore(), 3)).cancellation, undefined);
   },
 );

@@ -308,7 +308,7 @@ longTest(
     const shop = await createShopAndRun(t, hold(1, 10));
     const other = await shop.restore();
     await runWithoutRefusals(shop, settle(1));
-    await runWithoutRefusals(other, settle(1), ship(0));
+    await runWithoutRefusals(other, settle(1), ship(1_000_000));
     const restored = await shop.restore();
     assert.equal(await runForOutcomes(restored, settle(1)), "ordered-before");
     assert.match(

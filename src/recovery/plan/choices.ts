@@ -9,7 +9,14 @@
 import { hash } from "node:crypto";
 import { countOutcome, restorableSources } from "./count-outcome.ts";
 import type { Count, Facts, Sales } from "./facts.ts";
-import { isDisputed, isLocal } from "./queries.ts";
+import {
+  canContinue,
+  isDisputed,
+  isLocal,
+  isPartlyUnread,
+  undecidedLocations,
+  withoutOptional,
+} from "./queries.ts";
 
 /** `recover --json` prints this type, so the names of its fields cannot change. */
 export interface Choice {
@@ -49,6 +56,18 @@ export const sourceOf = ({ action, source }: Choice): string =>
 /** The local source with the market's newest readable state. */
 export const localSourceOf = ({ disk, contents }: Facts): "disk" | "log" =>
   disk === "ahead-of-log" || !contents.log ? "disk" : "log";
+
+/**
+ * Whether the restore reads the market's log, and that log has every acknowledged order: a majority of the replicas has it,
+ * and neither the disk nor the archive shows that it has lost entries. Any other source may lack the last orders.
+ */
+export const readsWholeLog = (choice: Choice, facts: Facts): boolean =>
+  [sourceOf(choice), choice.served].includes("log") &&
+  canContinue(facts) &&
+  facts.disk !== "ahead-of-log" &&
+  !isPartlyUnread(facts) &&
+  // A history that the market has given up shows no loss, unless it still awaits a decision.
+  [...sourcesAheadOf(withoutOptional(facts), "log"), ...undecidedLocations(facts)].length === 0;
 
 /** Hashes the `terms` to which the operator agrees, so that the id changes when they do. */
 export const choiceId = (action: Choice["action"], ...terms: readonly unknown[]): string =>

@@ -1,4 +1,7 @@
-/** Plans the commands that keep a restored market from assigning the order numbers and item ids that it has dropped. */
+/**
+ * Keeps a restored market from assigning a number that a client was given for something else. `planSkippedNumbers` skips
+ * the order numbers and item ids that the restore has read, and `planFirstOrder` the order numbers that it cannot know.
+ */
 
 import type { Command } from "../../app/schema.ts";
 import { orderNumber } from "../../lib/units.ts";
@@ -21,4 +24,25 @@ export function planSkippedNumbers(facts: RestoreFacts, used: readonly UsedNumbe
   for (let count = items.count; count < lastSkippedId; count += itemsPerSkipCommand)
     commands.push({ kind: "skip-items", through: Math.min(lastSkippedId, count + itemsPerSkipCommand) });
   return { commands, warnings: lastItem > idMax ? [{ kind: "item-ids-reused", idMax }] : [] };
+}
+
+/** Assumption: a market has given out at most this many order numbers that a restore cannot read. */
+export const unknownOrdersMax = 1_000_000;
+
+export interface NumberingFacts {
+  /** Whether the market is a sample or serves a dialect. Their clients expect orders to be numbered without a jump. */
+  readonly isBuiltin: boolean;
+  /** Whether the restore has read the stopped market's log to its end, and so every order that it has acknowledged. */
+  readonly hasWholeLog: boolean;
+  /** One more than the highest number that the restore has read, or that its source has skipped. */
+  readonly nextKnown: number;
+  /** The highest number with which an earlier restore is noted to have begun, or 0. */
+  readonly highestNoted: number;
+}
+
+/** The number of a restored market's first new order. */
+export function planFirstOrder({ isBuiltin, hasWholeLog, nextKnown, highestNoted }: NumberingFacts): number {
+  // A note beyond the log is that of another restored market, whose orders the log lacks.
+  const knowsAllNumbers = hasWholeLog && highestNoted <= nextKnown;
+  return isBuiltin || knowsAllNumbers ? nextKnown : Math.max(nextKnown, highestNoted) + unknownOrdersMax;
 }

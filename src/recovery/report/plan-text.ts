@@ -126,7 +126,7 @@ function describeOffer(survey: Survey, { choices, otherChoices = [] }: Plan): re
     ),
     ...section("To go back to another history, repeat this command with its flag.", waysBack),
     ...explainWaysBack(all, facts),
-    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again, and new orders may get their numbers, unless the choice skips them.",
+    "Orders that reached none of these places cannot be counted. The units of lost orders are on sale again.",
   ];
   if (!all.some(({ action }) => action.startsWith("restore"))) return lines;
   lines.push(

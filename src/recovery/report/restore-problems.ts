@@ -37,7 +37,7 @@ export function describeWarning(warning: RestoreWarning): string {
     case "related-market":
       return describeRelatedMarket(warning);
     case "related-market-unreadable":
-      return `${warning.location} shares a part of this market's history, but cannot be read (${warning.problem}). Its order numbers may be used again, and its shipments and refunds are unknown.`;
+      return `${warning.location} shares a part of this market's history, but cannot be read (${warning.problem}). Its shipments and refunds are unknown.`;
     case "timeline-damaged":
       return `${warning.location} cannot be read to its end (${warning.problem}), so its last orders, shipments and refunds are unknown.`;
     case "timeline-unreadable":

@@ -4,6 +4,7 @@ import { accessSettingsIn, apiKeysTable } from "../../features/access/tables.ts"
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { position } from "../../lib/units.ts";
+import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { countOrdersInState } from "../../market/state/state-checks.ts";
 import { rowsIn } from "../../market/tables/table.ts";
@@ -78,6 +79,7 @@ export function keptCommandsLine({ carried }: RestorePlan, { erasureCommands }: 
  */
 export function printLosses(
   { backupOrders: firstLostOrder, backupPosition, resumedAfter: newPosition, nextOrder }: Restoration,
+  { definition }: MarketState,
   mayReuseNumbers: boolean,
   say: (line: string) => void,
 ): void {
@@ -86,17 +88,13 @@ export function printLosses(
       ? `This history's changes above position ${backupPosition} are lost, and so are the orders that only other histories have. Restored orders may have their numbers.`
       : `If the original market kept running after the backup, its later changes are lost: orders with number ${firstLostOrder} or higher, and positions above ${backupPosition}.`,
   );
-  // Only a restore from an archive knows the lost orders, and skips their numbers up to `nextOrder`.
-  const isFromBackupFile = nextOrder === undefined;
-  const reuseCaveat =
-    isFromBackupFile || mayReuseNumbers
-      ? ", which lost orders may have had"
-      : ". Only a lost order that never reached the archive may have had such a number";
+  const reuseCaveat = isBuiltinMarket(definition)
+    ? ", which lost orders may have had: a built-in market skips only the numbers that the restore has read"
+    : "";
   say(
     `New orders get numbers from ${nextOrder ?? firstLostOrder} on${reuseCaveat}. Positions continue after ${newPosition}; this jump keeps them apart from lost ones.`,
   );
-  const whenUnknown = isFromBackupFile ? "after the backup" : "without a readable trace in the archive";
-  say(`If items were added ${whenUnknown}, new items may get their ids.`);
+  say("If items were added that the restore could not read, new items may get their ids.");
   say(
     "Idempotency-Keys that clients chose after the backup are unknown. If a client repeats such a request, the order or refund is made again. The exceptions are changes that this restore carried over, and shipped orders that it wrote off.",
   );

@@ -14,7 +14,8 @@ import type { ServiceAddress } from "../../lib/net/address.ts";
 import { integerBetween, type Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
 import type { MarketState } from "../../market/state/state.ts";
-import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { countOrdersInState } from "../../market/state/state-checks.ts";
+import { countOrdersBelow, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
@@ -277,14 +278,14 @@ function isWrongDataFailure(error: unknown): error is OperatingFailure {
 }
 
 /**
- * The share of a table that precedes `cursor`, from 0 to 1, if that is known. A restore makes positions jump, and may skip
- * order numbers, so only unbroken order numbers tell it.
+ * The share of a table that precedes `cursor`, from 0 to 1, if that is known. A restore makes positions jump, and
+ * does not record how far, so only order numbers tell it.
  */
 export const copiedShare = (
   state: MarketState,
   table: AppendOnlyTable,
   cursor: number,
 ): number | undefined =>
-  table === "orders" && rowsIn(state, skippedOrdersTable).length === 0
-    ? cursor / state.counters.nextOrder
+  table === "orders"
+    ? countOrdersBelow(rowsIn(state, skippedOrdersTable), cursor) / countOrdersInState(state)
     : undefined;

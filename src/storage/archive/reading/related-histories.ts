@@ -56,7 +56,7 @@ export async function findRelatedHistories(
     (error: unknown): readonly never[] => {
       if (!(error instanceof ArchiveFailure)) throw error;
       warn(
-        `${place} cannot be read: ${error.message}. If it holds another restored copy of this market, the new market could reuse that copy's order numbers, and repeat its shipments and refunds. Make it readable, and restore again.`,
+        `${place} cannot be read: ${error.message}. If it holds another restored copy of this market, the new market could repeat that copy's shipments and refunds. Make it readable, and restore again.`,
       );
       return [];
     };
@@ -77,7 +77,7 @@ export async function findRelatedHistories(
       // Up to `acceptedIndex`, an earlier choice has either restored the history or given it up.
       else if (opened.some(({ inventory }) => lastArchivedIndex(inventory) > acceptedIndex))
         warn(
-          `${folder.location} is one of several histories of a related market, so the new market may reuse its order numbers. If it served your customers, compare its orders.`,
+          `${folder.location} is one of several histories of a related market, so the restore does not read it. If it served your customers, compare its orders.`,
         );
     }
   return { related, forked };
