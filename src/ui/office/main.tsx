@@ -13,6 +13,7 @@ import { createMarketApi } from "./market-requests.ts";
 import type { Api, OfficeNavigation } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
 import { allowedOfficeScreens, officeScreenAt, SellArea } from "./sell.tsx";
+import { watchKey } from "./watch-key.ts";
 
 /** The API's base path. It is derived from the page's URL, because a reverse proxy may add a path prefix. */
 const apiBasePath = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
@@ -102,6 +103,7 @@ function SignedInApp({
     () => createMarketApi(apiBasePath, secret, (status) => status === 401 && signOut(apiKeyRefusedMessage)),
     [],
   );
+  useEffect(() => watchKey(api.request), []);
   const loaded = useAsyncData(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   // Check whether the manual is reachable before linking to it: a private market does not serve it.
   const help = useAsyncData("help", () =>
