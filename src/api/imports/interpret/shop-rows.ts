@@ -17,9 +17,10 @@
 import { corruptedTextPattern } from "../cells/cell-text.ts";
 import { htmlToPlainText } from "../cells/fitted-text.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
+import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
-import type { FieldTexts } from "./columns/item-fields.ts";
+import type { FieldTexts, ItemField } from "./columns/item-fields.ts";
 import type { RowCells } from "./columns/item-row.ts";
 import { applyRestrictions } from "./columns/restrictions.ts";
 import type { OptionColumnsIdentity } from "./columns/row-identity.ts";
@@ -52,12 +53,14 @@ export class ShopRowConverter {
   /** The columns that restrict selling, such as `Published`. */
   readonly #restrictions: TableHeader["restrictions"];
   /** The item fields to which the format's `cellConverters` apply: all except those whose column the user chose. */
-  readonly #platformFields: readonly (keyof FieldTexts)[];
+  readonly #platformFields: readonly ItemField[];
   /**
    * The possible headings of the column with the sold but unshipped units. The shop has already deducted those units
    * from its quantity column. The list is empty if the user has chosen the quantity column.
    */
   readonly #deductedHeadings: readonly string[];
+  /** Whether `retired` is read from the platform's status of a product, which also says whether it is published. */
+  readonly #hasStatus: boolean;
   readonly #reader: ShopReader;
   /** `addSource` makes its own pass, and so needs its own reader, because a reader may remember the previous row. */
   readonly #sourceReader: ShopReader;
@@ -72,6 +75,10 @@ export class ShopRowConverter {
     this.#nameWriter = new UniqueNameWriter(shop.format);
     this.#platformFields = [...header.columns.keys()].filter((field) => !userMapping.has(field));
     this.#deductedHeadings = userMapping.has("quantity") ? [] : (shop.format.committedHeadings ?? []);
+    this.#hasStatus =
+      !userMapping.has("retired") &&
+      !userMapping.has("hidden") &&
+      (shop.format.columns.retired ?? []).some((heading) => shop.columnIndexOf(heading) !== undefined);
     this.#reader = shop.format.createReader();
     this.#sourceReader = shop.format.createReader();
   }
@@ -186,6 +193,8 @@ export class ShopRowConverter {
       const convert = this.#shop.format.cellConverters?.[field];
       if (convert) cells[field] = convert(cells[field] ?? "", cellUnder, warn);
     }
+    if (this.#hasStatus && saysYesPattern.test(cells.retired ?? "")) cells.hidden = "yes";
+    if (this.#hasStatus && saysNoPattern.test(cells.retired ?? "")) cells.published = "yes";
     return Object.assign(cells, applyRestrictions(record, this.#restrictions, warn));
   }
 

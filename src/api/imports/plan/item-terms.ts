@@ -59,10 +59,13 @@ function parseTermCell(
  * the result, `null` removes a term. `columns` has the fields for which the file has a column.
  */
 export function changedTerms(
-  { exported, terms = {} }: ItemFileRow,
+  { exported, terms: stated, isPublished }: ItemFileRow,
   current: ItemTerms | undefined,
   columns: ReadonlySet<string>,
 ): TermsChange | Finding {
+  // Only a draft is published. An item that is hidden but not retired was hidden by staff, such as before a launch.
+  const publishes = isPublished && current?.retired && current.hidden;
+  const terms = { ...(publishes && { retired: "no", hidden: "no" }), ...stated };
   const changes: Partial<Record<TermName, number | string | true | null>> = {};
   for (const column of termNames) {
     const cell = terms[column];

@@ -12,8 +12,9 @@ test("an import warns when it adds a free item, or makes a retired or hidden ite
   assert.equal(await importWarnings(world, "name,price,quantity,retired,hidden\nCap,0,4,yes,yes"), "");
   assert.match(
     await importWarnings(world, "Handle,Title,Variant Price,Status\ncap,Cap,5,active"),
-    /on sale again/,
+    /on sale again.*becomes visible/s,
   );
+  await importSuccessfully(world, "name,hidden\nCap,yes");
   assert.match(await importWarnings(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 

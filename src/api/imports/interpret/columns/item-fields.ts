@@ -21,8 +21,11 @@ export type ItemField =
   | "exported"
   | "currency";
 
-/** The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. */
-export type FieldTexts = Partial<Record<ItemField, string>>;
+/**
+ * The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. `published` has
+ * no column: it is "yes" if a status such as `Visible` says so (restrictions.ts).
+ */
+export type FieldTexts = Partial<Record<ItemField | "published", string>>;
 
 /** The terms whose value is an integer, such as `maxPerOrder`. */
 const integerTerms = termsWith("kind", "count");

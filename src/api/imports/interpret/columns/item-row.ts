@@ -73,6 +73,8 @@ export interface ItemFileRow extends RowIdentity {
   readonly uses?: readonly Pair[];
   /** The item's terms of sale, such as limits and sale dates, as text. Numbers are normalised to plain digits. */
   readonly terms?: Readonly<Partial<Record<TermName, string>>>;
+  /** Set if the row calls the item published, and does not hide it. */
+  readonly isPublished?: true;
   /** The item's state when Bazaar exported the file, parsed from the column `as exported`. */
   readonly exported?: ExportedItem;
 

@@ -69,6 +69,7 @@ export function readItemRow(
     ...(productTerms !== undefined && { productTerms: readPairs(productTerms) }),
     ...(uses !== undefined && { uses: readPairs(uses) }),
     ...(Object.keys(terms).length > 0 && { terms }),
+    ...(cells.published && !terms.hidden && { isPublished: true }),
     ...(exported !== undefined && { exported }),
   };
 }

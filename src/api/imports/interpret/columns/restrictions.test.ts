@@ -10,9 +10,9 @@ async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   return (await collectRows(file)).flatMap((row) => ("name" in row ? [row.terms] : []));
 }
 
-const retiredTerms = { retired: "yes" };
+const draftTerms = { retired: "yes", hidden: "yes" };
 
-test('a column such as "active" or "Status" can retire an imported item, but never puts an item back on sale', async () => {
+test('a column such as "active" or "Status" can retire and hide an imported item, but gives a published item no terms', async () => {
   for (const [heading, off, on] of [
     ["active", "false", "true"],
     ["Published", "FALSE", "TRUE"],
@@ -21,14 +21,14 @@ test('a column such as "active" or "Status" can retire an imported item, but nev
   ])
     assert.deepEqual(
       await importedSaleTerms(`name,${heading}\nA,${off}\nB,${on}`),
-      [retiredTerms, undefined],
+      [draftTerms, undefined],
       heading,
     );
 });
 
 test("a selling restriction in a Shopify or WooCommerce product row applies to all of the product's variants", async () => {
   const shopify = "Handle,Title,Option1 Value,Published,Status\ntop,Top,S,FALSE,active\ntop,,M,,";
-  assert.deepEqual(await importedSaleTerms(shopify), [retiredTerms, retiredTerms]);
+  assert.deepEqual(await importedSaleTerms(shopify), [draftTerms, draftTerms]);
   const woo =
     "ID,Type,Name,Regular price,Parent,Sold individually?\n1,variable,Top,,,1\n2,variation,Top S,5,id:1,0\n3,simple,Hat,5,,0";
   assert.deepEqual(await importedSaleTerms(woo), [

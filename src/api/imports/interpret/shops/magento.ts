@@ -38,10 +38,13 @@ function createReader(): ShopReader {
   const variants = new Map<string, NonNullable<ShopItem["variant"]>>();
   /** The skus that have a row without a store view. A translation is skipped only if its sku has such a row. */
   const skusWithMainRow = new Set<string>();
+  /** The variants of a disabled product are drafts too, even if their own rows are enabled. */
+  const hiddenSkus = new Set<string>();
   return {
     // `prescan` sees every row before `readItem` sees any, because a variant's row may precede its product's row.
-    prescan(cellUnder, { name: product = "" }) {
+    prescan(cellUnder, { name: product = "", hidden }) {
       if (cellUnder("store_view_code") === "") skusWithMainRow.add(cellUnder("sku"));
+      if (cellUnder("store_view_code") === "" && hidden === "yes") hiddenSkus.add(cellUnder("sku"));
       if (product === "") return;
       for (const variation of cellUnder("configurable_variations").split("|")) {
         const { sku, options } = parseVariation(variation);
@@ -61,7 +64,12 @@ function createReader(): ShopReader {
       const readsSpecialPrice = cells.price === cellUnder("special_price");
       if (!readsSpecialPrice) warnAboutIgnoredPrice(cellUnder, warn, "special_price");
       const variant = variants.get(id);
-      return { id, ...(variant && { variant }) };
+      const isDraft = variant !== undefined && hiddenSkus.has(variant.productId);
+      return {
+        id,
+        ...(variant && { variant }),
+        ...(isDraft && { cells: { retired: "yes", hidden: "yes" } }),
+      };
     },
   };
 }

@@ -37,9 +37,10 @@ function createReader(): ShopReader {
     prescan(cellUnder, cells) {
       const handle = handleOf(cellUnder, cells);
       if (!cells.name || products.has(handle)) return;
-      const { name, description = "", category = "", retired = "" } = cells;
+      const { name, description = "", category = "", retired = "", hidden, published = "" } = cells;
       const optionNames = optionNumbers.map((n) => cellUnder(`Option${n} Name`));
-      products.set(handle, { cells: { name, description, category, retired }, optionNames });
+      const shared = { name, description, category, retired, published, ...(hidden && { hidden }) };
+      products.set(handle, { cells: shared, optionNames });
     },
     readItem(cellUnder, cells) {
       const handle = handleOf(cellUnder, cells);

@@ -62,7 +62,7 @@ export function buildVariantItem(
 
 const commonFields = ["description", "category", "currency"] as const;
 /** The terms of a product are its rules of sale, such as `maxPerOrder`. */
-const commonFieldsAndTerms = [...commonFields, ...productTermNames] as const;
+const commonFieldsAndTerms = [...commonFields, ...productTermNames, "published"] as const;
 const commonFieldsTermsAndPrices = [...commonFieldsAndTerms, "price", "priceMinor"] as const;
 
 function inheritedFields(ownCells: FieldTexts, hasProductRow: boolean): readonly (keyof FieldTexts)[] {

@@ -113,6 +113,7 @@ function createReader(): ShopReader {
           // A name that only repeats the product's is cleared, so that the variant is named after its options too.
           ...(cells.name === product && { name: "" }),
           ...(retired === "yes" && { retired }),
+          ...(parent.cells.hidden === "yes" && { hidden: "yes" }),
           ...(maxPerOrder && { maxPerOrder }),
         },
         variant: { productId: parent.id, product, options },
@@ -169,7 +170,7 @@ export const wooCommerce: ShopFormat = {
     // Takes the last part of the first category path: `Clothing > Shirts, Sale` gives `Shirts`.
     category: (cell) =>
       (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
-    // Under `Published`, 1 is on sale. 0 (private), -1 (draft) and 2 retire the item.
+    // Under `Published`, 1 is on sale. 0 (private), -1 (draft) and 2 retire and hide the item.
     retired: retiredCellConverter({ active: [1], retired: [0, -1, 2] }),
     requiresShipping: requiresShippingFromType,
   },
