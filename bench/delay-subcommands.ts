@@ -117,7 +117,7 @@ export const subcommandCases: readonly DelayCase[] = [
     commandCase(`export ${what}`),
   ),
   commandCase("forget-customer buyer.1@example.com"),
-  commandCase(`shop --items ${loneItem} --sides buy`),
+  commandCase(`shop --real-shop --items ${loneItem} --sides buy`),
   commandCase(`rehearse --item ${loneItem} --units 1 --buyers 1 --no-kill --orders 1 --frontends 1`),
   endlessCase("watch", ["--requests", "--all"], /POST \/orders/),
   endlessCase("console", [], /http:\/\//),

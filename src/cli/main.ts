@@ -53,7 +53,10 @@ async function runSubcommand(
   const { request } = subcommandSpec(subcommand);
   if (request === undefined)
     return await (await loadProgram(subcommand)).run(flags as never, operands, settings);
-  const reply = await askSupervisorOrThrow(String(flags.data), request(operands, flags));
+  const asked = request(operands, flags);
+  const { causesFault, refuseRealShopIn } = await import("./diagnosis/real-shop.ts");
+  if (causesFault(asked) && flags["real-shop"] !== true) refuseRealShopIn(String(flags.data), "fault");
+  const reply = await askSupervisorOrThrow(String(flags.data), asked);
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   return exitCodes.ok;
 }

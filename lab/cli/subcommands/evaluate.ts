@@ -25,6 +25,7 @@ import {
   renderProtocolEvaluation,
 } from "../../evaluate/protocol/main.ts";
 import { evaluateRemote, renderRemotePage } from "../../evaluate/remote.ts";
+import { refuseRealShopAt } from "../real-shop-at-url.ts";
 
 interface ReportFile {
   readonly path: string;
@@ -131,6 +132,7 @@ export async function run(flags: FlagsOf<"evaluate">): Promise<ExitCode> {
       "--protocol starts markets of its own, so it cannot be used with --url.",
       "`shop --dialect NAME --url URL` measures a running server.",
     );
+  if (!flags["real-shop"]) for (const url of flags.url) await refuseRealShopAt(url);
   // The version is read first, because the sources may be edited while the evaluation runs.
   const version = exactVersion();
   const file = openReportFile(out);

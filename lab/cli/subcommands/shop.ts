@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
+import { refuseRealShopIn } from "../../../src/cli/diagnosis/real-shop.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { ClientFailure } from "../../../src/client/failure.ts";
 import {
@@ -27,6 +28,7 @@ import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
 import { formatCount, formatShopReport } from "../../shopper/report-text.ts";
 import { patienceLimits } from "../../shopper/silence-watch.ts";
 import { chooseDialect, mappingAdvice } from "../dialect-choice.ts";
+import { refuseRealShopAt } from "../real-shop-at-url.ts";
 
 const dialectProbeTimeoutMs = 5_000;
 
@@ -124,7 +126,14 @@ function parseItemsFlag(text: string): ShopOptions["items"] {
 async function shopOptionsFromFlags(
   flags: FlagsOf<"shop">,
 ): Promise<Partial<ShopOptions> & Pick<ShopOptions, "url">> {
-  const { data: _, json, verbose, "restock-every": restockSeconds, ...options } = flags;
+  const {
+    data: _,
+    "real-shop": mayEnterRealShop,
+    json,
+    verbose,
+    "restock-every": restockSeconds,
+    ...options
+  } = flags;
   if (flags.iterations !== undefined && flags.seconds !== undefined) {
     throw usageFailure("--iterations and --seconds cannot be used together.", "Leave one of them out.");
   }
@@ -132,6 +141,8 @@ async function shopOptionsFromFlags(
   const url = parseUrlFlag(flags, "url") ?? (await runningMarketUrl(flags.data));
   const dialect = chosen ?? (await findProtocolDialect(flags, url));
   reportIneffectiveFlags(flags, dialect);
+  if (!mayEnterRealShop)
+    await (flags.url === undefined ? refuseRealShopIn(flags.data, "buyers") : refuseRealShopAt(url));
   const traceOutput = json ? process.stderr : process.stdout;
   return {
     ...options,

@@ -2,7 +2,7 @@ import { choice, integer, number, text, texts, toggle } from "../../lib/command-
 import { data, json } from "../../lib/command-line/subcommand.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import { faultNames } from "../../protocol/fault-names.ts";
-import { integerMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
+import { integerMax, realShopFlag, replicaCounts, subcommand } from "./subcommand-spec.ts";
 import { tier } from "./tier-subcommand.ts";
 
 export const labSubcommands = {
@@ -69,6 +69,7 @@ export const labSubcommands = {
       alone: toggle(
         "with --record: declare that nobody else places orders, so that `verify` can check whether the stock adds up",
       ),
+      ...realShopFlag,
       data,
       json,
     },
@@ -77,7 +78,7 @@ export const labSubcommands = {
       "If the market in --data runs a published system's protocol (`up --protocol`), `shop` uses that system's API by default. If you ask for something that this API lacks, such as `--mode search` with asterix, `shop` uses Bazaar's API instead. See docs/published-systems.md.",
       "With --record, `shop` orders no bundles, because `verify` cannot check them.",
       "If nobody else places orders while you use --record, add --alone, so that `verify` also checks that the stock adds up. Some markets refill their stock automatically, so the recording must say when they refill it, and to what quantity. Without --url, `shop` reads this rule from the market's data directory. `--dialect toystore` has the rule built in. For a server of your own, put the rule in the field `restock` of your --dialect file.",
-      "If the market's access is `shop` or `private`, this command authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
+      "If the market's access is `shop` or `private`, this command needs --real-shop, and authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
     ],
   }),
   rehearse: subcommand({
@@ -218,6 +219,7 @@ export const labSubcommands = {
       protocol: choice(dialectNames, "run this system's experiments on its own protocol and on Bazaar"),
       out: text("DIR", "directory in which to write index.html; other files are kept", "report"),
       quick: toggle("measure roughly, in under a minute instead of up to ten minutes"),
+      ...realShopFlag,
       json,
     },
     notes: [

@@ -4,7 +4,7 @@ import { data, json } from "../../lib/command-line/subcommand.ts";
 import { linkLimits } from "../../lib/net/link-faults.ts";
 import { type ControlRequest, orderReplicasMax } from "../../processes/supervisor/control/control.ts";
 import { engines } from "../../processes/supervisor/data-directory/cluster-file.ts";
-import { type SubcommandSpec, subcommand } from "./subcommand-spec.ts";
+import { realShopFlag, type SubcommandSpec, subcommand } from "./subcommand-spec.ts";
 
 const processNameHelp =
   "NAME is a process that `status` lists, or `leader`, `followers` (the other order replicas), `frontends`, `catalogs` or `all`.";
@@ -12,7 +12,8 @@ const processNameHelp =
 /** Declares a subcommand that applies one action to each process of a group. */
 function processGroupSubcommand(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
   const request = ([group = ""]: readonly string[]): ControlRequest => ({ verb: name, name: group });
-  return { summary, operands: ["NAME"], flags: { data }, notes: [processNameHelp], request };
+  const flags = name === "pause" ? { ...realShopFlag, data } : { data };
+  return { summary, operands: ["NAME"], flags, notes: [processNameHelp], request };
 }
 
 function parseDelay(text: string): number {
@@ -27,7 +28,7 @@ export const processSubcommands = {
   kill: subcommand({
     summary: "kill a process (SIGKILL); the supervisor restarts it",
     operands: ["NAME"],
-    flags: { "stay-down": toggle("do not restart it until `start NAME`"), data },
+    flags: { "stay-down": toggle("do not restart it until `start NAME`"), ...realShopFlag, data },
     notes: [processNameHelp],
     request: ([name = ""], flags) => ({ verb: "kill", name, stayDown: flags["stay-down"] }),
   }),
@@ -37,7 +38,7 @@ export const processSubcommands = {
   cut: subcommand({
     summary: "block all traffic between two processes, as a network partition does, until `heal`",
     operands: ["A", "B"],
-    flags: { "one-way": toggle("block only what A sends to B"), data },
+    flags: { "one-way": toggle("block only what A sends to B"), ...realShopFlag, data },
     notes: [
       "Connections stay open, and blocked data arrives after `heal`. Connections of clients are not affected.",
       "If the market runs a published system's protocol (`up --protocol`), a cut can also lose requests between servers. If such a request times out while it is blocked, it is not delivered after `heal`.",
@@ -55,6 +56,7 @@ export const processSubcommands = {
         "probability of packet loss, which adds a delay of 200 ms for the retransmission",
         0,
       ),
+      ...realShopFlag,
       data,
     },
     notes: ["`slow NAME 0` removes the delay. Connections of clients are not affected.", processNameHelp],

@@ -1,5 +1,5 @@
 import type { ExitCode } from "../../lib/command-line/command-failure.ts";
-import { type Flags, type FlagValues, number, text } from "../../lib/command-line/flags.ts";
+import { type Flags, type FlagValues, number, text, toggle } from "../../lib/command-line/flags.ts";
 import type { EffectiveSetting } from "../../lib/command-line/setting.ts";
 import type { Subcommand } from "../../lib/command-line/subcommand.ts";
 import type { ControlRequest } from "../../processes/supervisor/control/control.ts";
@@ -25,6 +25,11 @@ export const subcommand = <Given extends Flags>(spec: SubcommandSpec<Given>): Su
 export const replicaCounts = ["1", "3", "5"] as const;
 export const integerMax = Number.MAX_SAFE_INTEGER;
 export const portMax = 65_535;
+
+/** The flag of every subcommand that sends simulated buyers or faults to an existing market. */
+export const realShopFlag = {
+  "real-shop": toggle("go ahead even if the market requires keys, or is not a built-in one"),
+};
 
 export const archiveFlags = {
   archive: text(

@@ -87,7 +87,7 @@ test("a market that is switched to private access stays private after a restart 
       await stdoutOf(market, "import", market.file("items.csv"));
       const [items, shopped, lesson] = await Promise.all([
         stdoutOf(market, "export", "items"),
-        stdoutOf(market, "shop", "--iterations", "4"),
+        stdoutOf(market, "shop", "--real-shop", "--iterations", "4"),
         stdoutOf(market, "lesson", "1"),
         stdoutOf(market, "webhook", "list"),
         stdoutOf(market, "forget-customer", "ann"),
@@ -131,7 +131,10 @@ test("`--access` also protects the routes of `--dialect pygmy`, including `GET /
   assert.deepEqual(await statuses({ token: (await addKey(market, "web")).secret }), [200, 200]);
   await stdoutOf(market, "access", "private");
   assert.deepEqual(await statuses(), [401, 401]);
-  assert.match(await stdoutOf(market, "shop", "--dialect", "pygmy", "--iterations", "4"), /none refused/);
+  assert.match(
+    await stdoutOf(market, "shop", "--real-shop", "--dialect", "pygmy", "--iterations", "4"),
+    /none refused/,
+  );
 });
 
 test("if the items are served under /keys, API keys are managed under /api/-/keys instead", async (t) => {

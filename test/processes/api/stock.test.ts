@@ -327,10 +327,10 @@ test("a market created from the example with bundles in docs/market-files.md can
 
   const history = small.file("history.jsonl");
   const shopping = ["--iterations", "10", "--alone", "--record", history];
-  await runSuccessfully(small, "shop", ...shopping);
+  await runSuccessfully(small, "shop", "--real-shop", ...shopping);
   const verified = await bazaar("verify", history);
   assert.match(verified.stdout, /^ok: .* on 2 items, values exact/);
-  const named = await small.run("shop", "--items", "Three socks", ...shopping);
+  const named = await small.run("shop", "--real-shop", "--items", "Three socks", ...shopping);
   assert.match(named.stderr, /Three socks uses other items/);
 
   const course = await bazaar(

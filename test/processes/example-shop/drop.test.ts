@@ -209,7 +209,7 @@ test("two buyers compete for the last unit, and every payment ends as one order 
   await cleo.getByRole("link", { name: "Back to the shop" }).click();
   await waitForHeading(cleo, "Sold out");
 
-  assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
+  assert.equal((await bazaar("kill", "leader", "--real-shop", "--data", data)).code, 0);
   winner.once("dialog", (question) => void question.dismiss());
   await pressButton(winner, "Cancel the order");
   assert.equal((await operator.orders({ status: "filled" })).orders.length, 1);
@@ -340,7 +340,7 @@ if (isFullDepth) {
     await office.getByRole("heading", { name: /^Order #?0/ }).waitFor();
     await office.getByText("Erika Muster, Lindenweg 3, Berlin, DE").waitFor();
     await submit("Mark as fulfilled", { Tracking: "DHL 1" });
-    assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
+    assert.equal((await bazaar("kill", "leader", "--real-shop", "--data", data)).code, 0);
     await assertStock([7, 7], [12, 12]);
     await ada.reload();
     await waitForHeading(ada, "On their way");

@@ -171,7 +171,7 @@ test("while the front-end is paused, the console marks data as stale and can res
 }, async () => {
   await openScreen("Two buyers");
   await page().getByText("of Ticket left").waitFor();
-  await runSuccessfully(market(), "pause", "frontend-1");
+  await runSuccessfully(market(), "pause", "frontend-1", "--real-shop");
   await page().getByRole("alert").getByText("Not up to date").waitFor();
   await openScreen("Processes");
   await page().getByRole("heading", { name: "frontend-1 is paused" }).waitFor();

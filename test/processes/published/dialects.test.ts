@@ -115,7 +115,16 @@ test("`verify` accepts a history that `shop --alone` recorded while the market r
       "--iterations",
       "10",
     ];
-    const shopped = await bazaar("shop", ...words, ...load, "--alone", "--record", record, "--json");
+    const shopped = await bazaar(
+      "shop",
+      "--real-shop",
+      ...words,
+      ...load,
+      "--alone",
+      "--record",
+      record,
+      "--json",
+    );
     assert.ok(JSON.parse(shopped.stdout).ordersPlaced > 2, "more was sold than there was at first");
     const { code, stdout } = await bazaar("verify", record);
     assert.equal(code, 0, stdout);
