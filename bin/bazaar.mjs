@@ -21,6 +21,14 @@ if (!isNewEnough(process.versions.node)) {
   const problem = `bazaar needs Node ${needed.major}.${needed.minor} or newer; this is ${process.versions.node} (${process.execPath}).`;
   await handOver({ problem, isCheckout, isNewEnough });
 }
+if (process.pid === 1 && import.meta.main) {
+  // Linux drops each signal that a container's first process does not handle, and a handler cannot end a Node that
+  // is blocked in a system call. So this process only passes signals on, and the command runs as its child.
+  const { runChild } = await import("./run-child.mjs");
+  const words = [...process.execArgv, ...process.argv.slice(1)];
+  const ended = await runChild(process.execPath, words, { stdio: "inherit" });
+  process.exit(ended?.code ?? 1);
+}
 const { applyMemorySettings } = await import("./memory-settings.mjs");
 applyMemorySettings(import.meta.main);
 
