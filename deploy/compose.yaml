@@ -4,7 +4,7 @@
 #     docker compose --file deploy/compose.yaml up --detach
 
 x-etcd: &etcd
-  image: quay.io/coreos/etcd:v3.5.21
+  image: &etcd-image quay.io/coreos/etcd:v3.5.21
   restart: unless-stopped
   healthcheck:
     test: [CMD, etcdctl, endpoint, health]
@@ -25,9 +25,7 @@ x-bazaar: &bazaar
     dockerfile: deploy/Containerfile
   restart: unless-stopped
   depends_on:
-    etcd-1: { condition: service_healthy }
-    etcd-2: { condition: service_healthy }
-    etcd-3: { condition: service_healthy }
+    etcd-majority: { condition: service_completed_successfully }
   stop_grace_period: 20s
   read_only: true
   tmpfs: [/tmp]
@@ -38,8 +36,7 @@ x-bazaar: &bazaar
     BAZAAR_JOIN: etcd://etcd-1,etcd-2,etcd-3
     BAZAAR_CREATE_ON: a
     BAZAAR_ORDERS: "1"
-    # Every start sets this kind again. Change it here, not with `bazaar access`.
-    BAZAAR_ACCESS: shop
+    BAZAAR_MIN_ACCESS: shop
     BAZAAR_TLS_CERT: /tls/cert.pem
     BAZAAR_TLS_KEY: /tls/key.pem
     BAZAAR_ARCHIVE: /archive
@@ -75,6 +72,16 @@ services:
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd-3:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd-3:2380
     volumes: [etcd-3:/etcd-data]
+  # Exits once a read succeeds, which takes any two members. So a host can start while the third is being replaced.
+  etcd-majority:
+    image: *etcd-image
+    command:
+      - etcdctl
+      - --endpoints=http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379
+      - --dial-timeout=60s
+      - --command-timeout=60s
+      - get
+      - ready
 
   bazaar-1:
     <<: *bazaar
