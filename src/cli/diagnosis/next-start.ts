@@ -5,7 +5,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
-import { type EffectiveSetting, secretVariables } from "../../lib/command-line/setting.ts";
+import { type EffectiveSetting, secretPlaceholder, secretVariables } from "../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { isSingleUse } from "../../lib/files/single-use.ts";
@@ -44,6 +44,21 @@ function statIfReadable(path: unknown) {
 /** Whether a path is a pipe or a credential of systemd, which each start gets anew, and which no other process can read. */
 const isPerStart = (path: unknown): boolean =>
   `${path}`.startsWith("/run/credentials/") || isSingleUse(`${path}`);
+
+/**
+ * Runs `act` with the variables that complete the engine's address as the market has them, and not as this shell does.
+ * The market records whether it has a password. It has accepted its own TLS variables, so those are left out.
+ */
+async function withMarketVariables<T>(running: Settings, act: () => Promise<T>): Promise<T> {
+  const own = process.env;
+  const password = settingNamed(running, "BAZAAR_LOG_PASSWORD")?.value ? secretPlaceholder : undefined;
+  process.env = { ...own, BAZAAR_LOG_PASSWORD: password, PGSSLMODE: undefined, PGSSLROOTCERT: undefined };
+  try {
+    return await act();
+  } finally {
+    process.env = own;
+  }
+}
 
 /** Resolves the settings with the running market's flags, variables and files. Throws `CommandFailure`. */
 async function resolveAgain(running: Settings) {
@@ -91,6 +106,10 @@ export async function examineNextStart(data: string): Promise<NextStart> {
       kind: "unchecked",
       reason: "An older version has started the market, and has not recorded its settings.",
     };
+  return await withMarketVariables(running, () => examineWithSettings(data, running));
+}
+
+async function examineWithSettings(data: string, running: Settings): Promise<NextStart> {
   const usedConfig = settingNamed(running, "config")?.value;
   if (isPerStart(usedConfig))
     return { kind: "unchecked", reason: `Only the market itself could read ${usedConfig}.` };
