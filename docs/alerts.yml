@@ -23,13 +23,13 @@ groups:
         annotations:
           summary: The engine that keeps the log refuses requests, or does not answer.
       - alert: BazaarEngineDegraded
-        # The second condition finds an etcd of two members, which needs both.
+        # The second condition finds an engine that needs all its servers, as after a lost one was removed from its list.
         expr: >-
           count by (engine) (bazaar_engine_servers{state="down"} > 0
-          or sum without (state) (bazaar_engine_servers{engine="etcd"}) == bazaar_engine_servers_needed > 1)
+          or sum without (state) (bazaar_engine_servers) <= bazaar_engine_servers_needed > 1)
         for: 5m
         annotations:
-          summary: "A server of {{ $labels.engine }} is missing, so the next failure may stop orders."
+          summary: "{{ $labels.engine }} lacks a server, so the next failure may stop orders."
       - alert: BazaarClocksDiffer
         expr: max by (host) (abs(bazaar_host_clock_offset_seconds)) > 5
         for: 30s
@@ -85,6 +85,11 @@ groups:
         for: 1m
         annotations:
           summary: "The disk{{ with $labels.host }} of {{ . }}{{ end }} has only {{ $value | humanize1024 }}B left."
+      - alert: BazaarInodesLow
+        expr: min by (host) (bazaar_disk_free_inodes) < 1000
+        for: 1m
+        annotations:
+          summary: "The disk{{ with $labels.host }} of {{ . }}{{ end }} has room for only {{ $value }} more files."
       - alert: BazaarDiskFull
         expr: bazaar_disk_full == 1
         annotations:

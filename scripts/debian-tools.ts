@@ -43,6 +43,7 @@ const testTools: readonly DebianTool[] = [
   { debianPackage: "etcd-server", isThere: () => isInstalled("etcd") },
   { debianPackage: "etcd-client", isThere: () => isInstalled("etcdctl") },
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
+  { debianPackage: "patroni", isThere: () => isInstalled("patroni") },
   { debianPackage: "redis-server", isThere: () => isInstalled("redis-server") },
   { debianPackage: "wrk", isThere: () => isInstalled("wrk") },
   { debianPackage: "openssl", isThere: () => isInstalled("openssl") },

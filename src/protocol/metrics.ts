@@ -73,6 +73,11 @@ const supervisorFamilies = {
     labels: ["host"],
     help: "Free space on the disk that holds the host's data directory.",
   },
+  bazaar_disk_free_inodes: {
+    type: "gauge",
+    labels: ["host"],
+    help: "Files that can still be created on the disk that holds the host's data directory. Absent if its file system has no such limit.",
+  },
   bazaar_disk_size_bytes: {
     type: "gauge",
     labels: ["host"],

@@ -291,6 +291,8 @@ export interface DiskUsage {
   readonly dataBytes: number;
   /** The disk's free space, without the part that is reserved for root. */
   readonly freeBytes: number;
+  /** How many more files the disk can hold. Absent if its file system has no such limit. */
+  readonly freeInodes?: number;
   readonly totalBytes: number;
   /**
    * The estimated time until the disk is full, at the growth rate of the last few hours. Absent if the disk is not

@@ -66,37 +66,57 @@ tests:
         alertname: BazaarEngineDegraded
         exp_alerts:
           - exp_labels: { engine: etcd }
-            exp_annotations: { summary: "A server of etcd is missing, so the next failure may stop orders." }
+            exp_annotations: { summary: "etcd lacks a server, so the next failure may stop orders." }
       - eval_time: 19m
         alertname: BazaarEngineDegraded
         exp_alerts:
           - exp_labels: { engine: etcd }
-            exp_annotations: { summary: "A server of etcd is missing, so the next failure may stop orders." }
+            exp_annotations: { summary: "etcd lacks a server, so the next failure may stop orders." }
       - { eval_time: 21m, alertname: BazaarEngineDegraded, exp_alerts: [] }
 
-  - name: a single etcd member and a PostgreSQL of two servers have no alert, but a lost standby has
+  - name: a single etcd member and a healthy Patroni have no alert, but the loss of one of Patroni's two standbys has
     interval: 1m
     input_series:
-      - { series: 'bazaar_engine_servers{process="supervisor",engine="etcd",state="up"}', values: 1x20 }
-      - { series: 'bazaar_engine_servers{process="supervisor",engine="etcd",state="down"}', values: 0x20 }
-      - { series: 'bazaar_engine_servers_needed{process="supervisor",engine="etcd"}', values: 1x20 }
-      - {
-          series: 'bazaar_engine_servers{process="supervisor",engine="postgres",state="up"}',
-          values: 2x9 1x10,
-        }
-      - {
-          series: 'bazaar_engine_servers{process="supervisor",engine="postgres",state="down"}',
-          values: 0x9 1x10,
-        }
-      - { series: 'bazaar_engine_servers_needed{process="supervisor",engine="postgres"}', values: 2x20 }
+      - { series: 'bazaar_engine_servers{engine="etcd",state="up"}', values: 1x20 }
+      - { series: 'bazaar_engine_servers{engine="etcd",state="down"}', values: 0x20 }
+      - { series: 'bazaar_engine_servers_needed{engine="etcd"}', values: 1x20 }
+      - { series: 'bazaar_engine_servers{engine="postgres",state="up"}', values: 2x20 }
+      - { series: 'bazaar_engine_servers{engine="postgres",state="down"}', values: 0x20 }
+      - { series: 'bazaar_engine_servers{engine="postgres",state="unknown"}', values: 1x9 0x10 }
+      - { series: 'bazaar_engine_servers_needed{engine="postgres"}', values: 2x20 }
     alert_rule_test:
       - { eval_time: 9m, alertname: BazaarEngineDegraded, exp_alerts: [] }
       - eval_time: 19m
         alertname: BazaarEngineDegraded
         exp_alerts:
           - exp_labels: { engine: postgres }
-            exp_annotations:
-              { summary: "A server of postgres is missing, so the next failure may stop orders." }
+            exp_annotations: { summary: "postgres lacks a server, so the next failure may stop orders." }
+
+  - name: a PostgreSQL standby that is lost and still listed
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_engine_servers{engine="postgres",state="up"}', values: 3x9 2x10 }
+      - { series: 'bazaar_engine_servers{engine="postgres",state="down"}', values: 0x9 1x10 }
+      - { series: 'bazaar_engine_servers_needed{engine="postgres"}', values: 2x20 }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: BazaarEngineDegraded, exp_alerts: [] }
+      - eval_time: 19m
+        alertname: BazaarEngineDegraded
+        exp_alerts:
+          - exp_labels: { engine: postgres }
+            exp_annotations: { summary: "postgres lacks a server, so the next failure may stop orders." }
+
+  - name: a disk that runs out of inodes
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_disk_free_inodes{host="a"}', values: 1000x4 0x5 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: BazaarInodesLow, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: BazaarInodesLow
+        exp_alerts:
+          - exp_labels: { host: a }
+            exp_annotations: { summary: "The disk of a has room for only 0 more files." }
 
   - name: a clock that is a day behind
     interval: 15s

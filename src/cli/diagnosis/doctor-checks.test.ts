@@ -312,7 +312,7 @@ test("`doctor` reports a check as not done, rather than passed, if it could not 
 });
 
 test("`doctor` does not pass an archive whose disk does not answer", () => {
-  const { unchecked, passed } = diagnose({ ...healthyFacts, archiveFreeBytes: "late" });
+  const { unchecked, passed } = diagnose({ ...healthyFacts, archiveDisk: "late" });
   assert.deepEqual([unchecked.map(({ topic }) => topic), passed.includes("archive")], [["archive"], false]);
 });
 

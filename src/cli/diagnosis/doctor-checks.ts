@@ -5,7 +5,11 @@
  */
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { type DurationCounts, durationBucketBounds } from "../../lib/duration-histogram.ts";
-import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import {
+  areInodesLow,
+  type FreeSpace,
+  isDiskSpaceLow,
+} from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { accessStatus } from "../../ui/model/access-status.ts";
@@ -19,7 +23,7 @@ import {
   type ProblemTopic,
   problemTopics,
 } from "../../ui/model/problems.ts";
-import { diskUsageText, formatByteSize, pendingUpgradeNote } from "../output/status-text.ts";
+import { diskUsageText, formatByteSize, lowInodesText, pendingUpgradeNote } from "../output/status-text.ts";
 import { type CheckOf, type EngineFacts, engineChecks } from "./engine-checks.ts";
 import { type NextStart, nextStartProblems } from "./next-start.ts";
 import { removalAdvice, type SetAsideData } from "./set-aside-data.ts";
@@ -35,7 +39,7 @@ export interface DoctorFacts extends EngineFacts {
   /** Whether the archive is where `init` put it: beside the data directory, on the same disk. */
   readonly isArchiveBesideData?: boolean;
   /** The free space of an archive in a directory, if it was measured, or "late" if its disk did not answer. */
-  readonly archiveFreeBytes?: number | "late" | undefined;
+  readonly archiveDisk?: FreeSpace | "late" | undefined;
   /** What a restart of this host would do. */
   readonly nextStart?: NextStart | undefined;
   /** Whether the market was made by `restore --staging`. */
@@ -281,14 +285,14 @@ const checkArchiveDisk: Check = ({ isArchiveBesideData }) => {
 };
 
 /** A notice, because orders do not wait for the archive, and scripts rely on `doctor`'s exit code. */
-const checkArchiveSpace: Check = ({ archiveFreeBytes: freeBytes, isArchiveBesideData }) => {
-  if (typeof freeBytes !== "number" || isArchiveBesideData || !isDiskSpaceLow({ freeBytes })) return [];
+const checkArchiveSpace: Check = ({ archiveDisk: disk, isArchiveBesideData }) => {
+  if (typeof disk !== "object" || isArchiveBesideData || !isDiskSpaceLow(disk)) return [];
   return [
     {
       topic: "archive",
       severity: "notice",
       title: "The archive's disk is running out of space",
-      meaning: `It has ${formatByteSize(freeBytes)} free. Once it is full, new orders are not archived.`,
+      meaning: `It has ${formatByteSize(disk.freeBytes)} free${lowInodesText(disk)}. Once it is full, new orders are not archived.`,
       remedy: { advice: "Give it more space, or lower --archive-keep." },
     },
   ];
@@ -302,7 +306,9 @@ const checkDiskSpace: Check = ({ cluster: { disks = [] } }) =>
     severity: "warning",
     title: `The disk of ${hostText(disk)} is running out of space`,
     meaning: `It has ${diskUsageText(disk)}. A full disk stops orders.`,
-    remedy: { advice: "Enlarge the disk, or free some space (docs/troubleshooting.md)." },
+    remedy: {
+      advice: `Enlarge the disk, or ${areInodesLow(disk) ? "delete files of other programs" : "free some space"} (docs/troubleshooting.md).`,
+    },
   }));
 
 const checkFileSystem: Check = ({ fileSystemProblem }) => {
@@ -460,7 +466,7 @@ function uncheckedTopics(facts: DoctorFacts): DoctorReport["unchecked"] {
     ["disks", unmeasuredHosts !== "" && `The free space of ${unmeasuredHosts} is unknown.`],
     ["limits", withoutMetrics],
     ["archive", !hasReportingReplica && "No order replica is reporting the archive's status."],
-    ["archive", facts.archiveFreeBytes === "late" && "The archive's disk does not answer. Check its mount."],
+    ["archive", facts.archiveDisk === "late" && "The archive's disk does not answer. Check its mount."],
     ["sales", facts.cluster.leader === null && "Only a leader knows whether sales are paused."],
     ["webhooks", facts.webhooks],
     ["webhooks", facts.offerSeconds],

@@ -10,7 +10,7 @@ const findingsText = (facts: EngineFacts): string =>
     .map(({ severity, title, meaning }) => `${severity}: ${title}. ${meaning}`)
     .join("\n");
 
-test("the engine has no finding only if a server was seen to be spare, and a warning only if one is missing", () => {
+test("the engine has no finding only if a server was seen to be spare, and a warning if one is missing or none is spare", () => {
   const cases: readonly (readonly [EngineServers["kind"], Partial<EngineServers>, RegExp])[] = [
     ["etcd", { up: 3, needed: 2 }, /^$/],
     [
@@ -28,14 +28,11 @@ test("the engine has no finding only if a server was seen to be spare, and a war
     ["etcd", { down: 3, failedAddresses: ["a:1"] }, /^warning: Only 0 of 3.*need a majority/],
     ["postgres", { up: 3, needed: 2 }, /^$/],
     ["postgres", { up: 2, down: 1, needed: 2, standbys: ["b"] }, /^warning: A standby.*: b. If one more/],
-    [
-      "postgres",
-      { up: 3, unknown: 1, needed: 2, absent: ["d"] },
-      /^notice: .*d, which is either the primary/,
-    ],
+    ["postgres", { up: 3, needed: 2, absent: ["d"] }, /^notice: .*d, which is either the primary/],
     ["postgres", { up: 3, needed: 2, absent: ["*"] }, /^notice: .*which standbys to expect/],
     ["postgres", { up: 1, needed: 2 }, /^warning: A standby.*: none. Orders need 2/],
-    ["postgres", { up: 2, needed: 2 }, /^notice: .*until it is back/],
+    ["postgres", { up: 2, needed: 2 }, /^warning: PostgreSQL has no spare standby/],
+    ["postgres", { up: 2, needed: 2, absent: ["c"] }, /^warning: PostgreSQL has no spare standby/],
     ["postgres", { up: 2, unknown: 1, needed: 2 }, /^notice: .*failover manager/],
   ];
   for (const [kind, counts, expected] of cases) {

@@ -10,6 +10,8 @@ export interface EngineFacts {
   readonly engineServers?: EngineServers | undefined;
   /** Why the count has failed, if it has. */
   readonly engineCountProblem?: string | undefined;
+  /** Whether the engine admits this host without the password that the host has for it. */
+  readonly isEnginePasswordUnused?: boolean | undefined;
 }
 
 export type CheckOf<Facts> = (facts: Facts) => readonly Problem[];
@@ -26,6 +28,10 @@ function engineFinding(
 ): readonly Problem[] {
   return [{ topic: "engine", severity, title, meaning, remedy: { advice } }];
 }
+
+/** An older supervisor does not report the flags. */
+const etcdctlOf = (servers: EngineServers | undefined): string =>
+  servers?.etcdctl ?? "etcdctl --endpoints URLS";
 
 function toleranceText({ up, unknown, needed }: EngineServers): string {
   if (up === 0) return "Orders need a majority of the members.";
@@ -51,7 +57,7 @@ function etcdProblems(servers: EngineServers): readonly Problem[] {
       "notice",
       "etcd did not list its members",
       `Every address of etcd works. ${toleranceText(servers)}`,
-      "Check the members with `etcdctl endpoint health --cluster`, as etcd's user root.",
+      `Check the members with \`${etcdctlOf(servers)} endpoint health --cluster\`.`,
     );
   if (total === needed)
     return engineFinding(
@@ -79,6 +85,14 @@ function postgresProblems(servers: EngineServers): readonly Problem[] {
       `The primary's synchronous standbys are: ${standbys.join(", ") || "none"}. ${toleranceText(servers)}`,
       `Start or rebuild the standby. If it is gone for good, remove it from synchronous_standby_names (${postgresSteps}).`,
     );
+  // A failover manager removes a lost standby from the setting, so a loss may show only in the number that is left.
+  if (up + unknown === needed)
+    return engineFinding(
+      "warning",
+      "PostgreSQL has no spare standby",
+      `Orders need the primary and each of its connected standbys: ${standbys.join(", ")}. If one of them fails, orders stop.`,
+      `Start or rebuild a standby that was lost, or add one (${postgresSteps}).`,
+    );
   if (absent.length > 0)
     return engineFinding(
       "notice",
@@ -89,11 +103,11 @@ function postgresProblems(servers: EngineServers): readonly Problem[] {
       `Check the standbys. Name each one in that setting, and set each server's cluster_name to its name (${postgresSteps}).`,
     );
   if (up > needed) return [];
-  // A notice, because the manual permits a primary with one standby.
+  // A notice, because this is the healthy state under Patroni, which this host cannot see.
   return engineFinding(
     "notice",
     "PostgreSQL has no spare synchronous standby",
-    `If a server fails, orders stop until ${unknown > 0 ? "your failover manager makes another standby synchronous" : "it is back or replaced"}.`,
+    "If a server fails, orders stop until your failover manager makes another standby synchronous.",
     `Name one more standby in synchronous_standby_names, unless a failover manager sets it (${postgresSteps}).`,
   );
 }
@@ -109,6 +123,26 @@ const checkEngineServers: Check = ({ cluster, engineServers, engineCountProblem 
     engineCountProblem ??
       "This host cannot count them if the address has replication=external, or if it runs an older version of Bazaar.",
     "Check with your database's own tools that it would survive the loss of a server.",
+  );
+};
+
+const checkEngineLogin: Check = ({ cluster, engineServers, isEnginePasswordUnused }) => {
+  if (!isEnginePasswordUnused) return [];
+  const [name, advice] =
+    cluster.engine === "etcd"
+      ? [
+          "etcd",
+          `Create its users, and run \`${etcdctlOf(engineServers)} auth enable\` (docs/configuration.md#the-log-on-etcd).`,
+        ]
+      : [
+          "PostgreSQL",
+          "In its pg_hba.conf, replace the method trust with scram-sha-256, and reload the server.",
+        ];
+  return engineFinding(
+    "warning",
+    `${name} needs no login, although this host has a password for it`,
+    "Others who reach it can read and write the market's log.",
+    advice,
   );
 };
 
@@ -160,6 +194,7 @@ const checkEngineAuthority: Check = ({ cluster }) => {
 
 export const engineChecks: readonly Check[] = [
   checkEngineServers,
+  checkEngineLogin,
   checkEngineReplication,
   checkEngineEncryption,
   checkEngineAuthority,

@@ -3,7 +3,11 @@
 import { latestRules } from "../../app/schema.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
-import { isDiskSpaceLow } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import {
+  areInodesLow,
+  type FreeSpace,
+  isDiskSpaceLow,
+} from "../../processes/supervisor/data-directory/disk-usage.ts";
 import { describeExternalTier } from "../../protocol/course.ts";
 import type { ClusterStatus, DiskUsage, ProcessRow } from "../../protocol/process.ts";
 import { countWithNoun } from "../../protocol/process-events.ts";
@@ -183,8 +187,13 @@ function diskFullForecastText(seconds: number): string {
   return `, full in about ${time} at the recent rate`;
 }
 
-export function diskUsageText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
-  const space = `${formatByteSize(dataBytes)} of data, ${formatByteSize(freeBytes)} of ${formatByteSize(totalBytes)} free`;
+/** Continues a text about free bytes, if it is the inodes that run out. */
+export const lowInodesText = (disk: FreeSpace): string =>
+  areInodesLow(disk) ? `, and inodes for only ${countWithNoun(disk.freeInodes ?? 0, "more file")}` : "";
+
+export function diskUsageText(disk: DiskUsage): string {
+  const { dataBytes, freeBytes, totalBytes, fullInSeconds } = disk;
+  const space = `${formatByteSize(dataBytes)} of data, ${formatByteSize(freeBytes)} of ${formatByteSize(totalBytes)} free${lowInodesText(disk)}`;
   return space + (fullInSeconds === undefined ? "" : diskFullForecastText(fullInSeconds));
 }
 

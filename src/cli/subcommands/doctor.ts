@@ -22,6 +22,7 @@ import {
   readClusterFile,
   readCourseClusterFile,
 } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { freeSpaceOf } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
 import { outerDataDirectory } from "../../processes/supervisor/data-directory/successor.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
@@ -101,7 +102,7 @@ async function isArchiveOnDataDisk(data: string, { processes }: DoctorFacts["clu
 /** Measures the disk of this host's archive in a child process, because a call that hangs on a mount would keep this one from exiting. */
 async function measureArchiveDisk({
   processes,
-}: DoctorFacts["cluster"]): Promise<DoctorFacts["archiveFreeBytes"]> {
+}: DoctorFacts["cluster"]): Promise<DoctorFacts["archiveDisk"]> {
   const location = processes.find(({ host, archive }) => host === undefined && archive)?.archive?.location;
   if (location === undefined || isUrl(location)) return undefined;
   const words = ["--print", "JSON.stringify({ ...fs.statfsSync(process.argv[1]) })", location];
@@ -109,7 +110,7 @@ async function measureArchiveDisk({
     const options = { timeout: replyTimeoutMs, killSignal: "SIGKILL" } as const;
     const disk: StatsFs = JSON.parse((await promisify(execFile)(process.execPath, words, options)).stdout);
     // Some network file systems report no size.
-    return disk.blocks > 0 ? disk.bavail * disk.bsize : undefined;
+    return disk.blocks > 0 ? freeSpaceOf(disk) : undefined;
   } catch (error) {
     return (error as ExecFileException).killed ? "late" : undefined;
   }
@@ -134,8 +135,9 @@ async function gatherFacts(data: string): Promise<DoctorFacts> {
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
     engineServers: engine.kind === "engine-servers" ? engine.servers : undefined,
     engineCountProblem: engine.kind === "engine-servers" ? engine.problem : undefined,
+    isEnginePasswordUnused: engine.kind === "engine-servers" ? engine.isPasswordUnused : undefined,
     isArchiveBesideData: await isArchiveOnDataDisk(data, cluster),
-    archiveFreeBytes: await measureArchiveDisk(cluster),
+    archiveDisk: await measureArchiveDisk(cluster),
     nextStart: cluster.engine === "course" ? undefined : await examineNextStart(data),
     isStaging: parsed?.kind === "valid" && parsed.file.isStaging === true,
     setAside: await listSetAsideData(data),

@@ -89,6 +89,7 @@ export function observeEngine(engine: Engine, report: (message: string) => void)
       ),
     transport: () => engine.transport?.(),
     servers: async () => engine.servers?.(),
+    isPasswordUnused: async () => (await engine.isPasswordUnused?.()) === true,
     close: () => {
       isClosed = true;
       return engine.close();

@@ -1,12 +1,14 @@
 /** Connects to the engine (etcd or PostgreSQL) that an address names. */
 import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { type ConnectionOptions, createSecureContext } from "node:tls";
 import { assert } from "../../lib/assert.ts";
 import { secretReader } from "../../lib/command-line/secret-reader.ts";
 import { EtcdEngine } from "./etcd/etcd-engine.ts";
+import { etcdctlCommand } from "./etcd/etcdctl-command.ts";
 import type { Engine } from "./port/engine.ts";
 import { type TlsMode, tlsFilePath, tlsModeOf } from "./port/engine-options.ts";
-import { type EngineAddress, type Login, parseEngineUrl } from "./port/engine-url.ts";
+import { disablesTls, type EngineAddress, type Login, parseEngineUrl } from "./port/engine-url.ts";
 import { PostgresEngine } from "./postgres/postgres-engine.ts";
 
 /**
@@ -29,7 +31,10 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
     ...(mode !== "disable" && { tls: tlsReader(address, mode) }),
   };
   if (database === undefined)
-    return new EtcdEngine({ ...common, compactedExternally: options.has("compaction") }, `${name}/`);
+    return new EtcdEngine(
+      { ...common, etcdctl: etcdctlFor(address, mode), compactedExternally: options.has("compaction") },
+      `${name}/`,
+    );
   const connectSeconds = options.get("connect_timeout");
   return new PostgresEngine(
     {
@@ -37,6 +42,7 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
       database,
       isStandbyOptional: options.has("replication"),
       optionalTls: mode === "allow" || mode === "prefer" ? mode : undefined,
+      allowsClearPassword: disablesTls(url),
       channelBinding: (["prefer", "require"] as const).find((one) => one === options.get("channel_binding")),
       // As in libpq, the connect timeout is at least two seconds.
       connectTimeoutMs:
@@ -46,6 +52,15 @@ export function openEngine(url: string, timeoutMs = 1_000): Engine {
     },
     name,
   );
+}
+
+function etcdctlFor({ endpoints, user, options }: EngineAddress, mode: TlsMode): string {
+  const [cacert, cert, key] = (["ca", "cert", "key"] as const).map((name) => {
+    const path = tlsFilePath(options, name);
+    return path && resolve(path);
+  });
+  const tlsFiles = mode === "disable" ? undefined : { cacert, cert, key };
+  return etcdctlCommand({ endpoints, tlsFiles, hasLogin: user !== undefined });
 }
 
 /** A password that is not BAZAAR_LOG_PASSWORD was written in the address itself, and never changes. */

@@ -91,6 +91,8 @@ export type ControlReply =
       readonly kind: "engine-servers";
       readonly servers?: EngineServers | undefined;
       readonly problem?: string;
+      /** Absent if the engine could not be asked. */
+      readonly isPasswordUnused?: boolean | undefined;
     }
   /** `message` says what was done. `level` is what a watcher will receive; older supervisors send none. */
   | { readonly kind: "done"; readonly message: string; readonly level?: WatchLevel }

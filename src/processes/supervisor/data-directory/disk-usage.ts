@@ -2,6 +2,7 @@
  * Measures the size of a host's data and the free space on its disk. Nothing here blocks, because the supervisor must keep
  * answering while a disk hangs.
  */
+import type { StatsFs } from "node:fs";
 import { lstat, readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { within } from "../../../lib/waiting.ts";
@@ -9,8 +10,12 @@ import type { Sample } from "../../../protocol/metrics.ts";
 import type { DiskUsage } from "../../../protocol/process.ts";
 import { warmUpFolder } from "./data-directory.ts";
 
-/** The thresholds for low disk space. They match the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
-const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
+/** The thresholds for low disk space. They match the alerts DiskLow, InodesLow and DiskFillsUp in docs/alerts.yml. */
+const diskLimits = {
+  freeBytesMin: 1024 ** 3,
+  freeInodesMin: 1_000,
+  fullInSecondsMin: 4 * 24 * 3_600,
+} as const;
 
 /** `stat` counts blocks of this size on every file system. */
 const statBlockBytes = 512;
@@ -23,12 +28,23 @@ const measurementCacheMs = 1_000;
  */
 const fillRateWindow = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
 
+export type FreeSpace = Pick<DiskUsage, "freeBytes" | "freeInodes">;
+
+/** A file system that allocates inodes on demand, such as Btrfs, reports a total of 0. */
+export const freeSpaceOf = ({ bavail, bsize, files, ffree }: StatsFs): FreeSpace => ({
+  freeBytes: bavail * bsize,
+  ...(files > 0 && { freeInodes: ffree }),
+});
+
+export const areInodesLow = ({ freeInodes = Number.POSITIVE_INFINITY }: FreeSpace): boolean =>
+  freeInodes < diskLimits.freeInodesMin;
+
 /** Whether disk space is so low, or shrinking so fast, that the operator should free some. */
-export function isDiskSpaceLow({
-  freeBytes,
-  fullInSeconds = Number.POSITIVE_INFINITY,
-}: Pick<DiskUsage, "freeBytes" | "fullInSeconds">): boolean {
-  return freeBytes < diskLimits.freeBytesMin || fullInSeconds < diskLimits.fullInSecondsMin;
+export function isDiskSpaceLow(disk: FreeSpace & Pick<DiskUsage, "fullInSeconds">): boolean {
+  const { freeBytes, fullInSeconds = Number.POSITIVE_INFINITY } = disk;
+  return (
+    freeBytes < diskLimits.freeBytesMin || areInodesLow(disk) || fullInSeconds < diskLimits.fullInSecondsMin
+  );
 }
 
 /**
@@ -46,11 +62,12 @@ export async function measureBytesOnDisk(path: string, statOf = lstat): Promise<
 
 /**
  * Measures a data directory's size and free space. A replica's directory may be mounted from, or linked to, another
- * disk. Its files are then counted too, and the disk with the least free space is reported. Rejects if the directory
- * cannot be read.
+ * disk. Its files are then counted too, and the least free space and the fewest free inodes are reported.
+ * Rejects if the directory cannot be read.
  */
 export async function measureDisk(directory: string): Promise<DiskUsage> {
   let fullest = await statfs(directory);
+  const disks = [fullest];
   let dataBytes = 0;
   for (const name of await readdir(directory)) {
     if (name === warmUpFolder) continue;
@@ -58,16 +75,27 @@ export async function measureDisk(directory: string): Promise<DiskUsage> {
     const isReplica = /^order-\d+$/.test(name);
     dataBytes += await measureBytesOnDisk(path, isReplica ? stat : lstat);
     const disk = isReplica ? await statfs(path).catch(() => undefined) : undefined;
-    if (disk !== undefined && disk.bavail * disk.bsize < fullest.bavail * fullest.bsize) fullest = disk;
+    if (disk === undefined) continue;
+    disks.push(disk);
+    if (disk.bavail * disk.bsize < fullest.bavail * fullest.bsize) fullest = disk;
   }
   const { bavail, blocks, bsize } = fullest;
-  return { dataBytes, freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+  const inodes = disks.flatMap((disk) => freeSpaceOf(disk).freeInodes ?? []);
+  return {
+    dataBytes,
+    freeBytes: bavail * bsize,
+    totalBytes: blocks * bsize,
+    ...(inodes.length > 0 && { freeInodes: Math.min(...inodes) }),
+  };
 }
 
-export function diskSamples({ dataBytes, freeBytes, totalBytes }: DiskUsage): readonly Sample[] {
+export function diskSamples({ dataBytes, freeBytes, freeInodes, totalBytes }: DiskUsage): readonly Sample[] {
+  const inodes: Sample[] =
+    freeInodes === undefined ? [] : [{ name: "bazaar_disk_free_inodes", value: freeInodes }];
   return [
     { name: "bazaar_data_size_bytes", value: dataBytes },
     { name: "bazaar_disk_free_bytes", value: freeBytes },
+    ...inodes,
     { name: "bazaar_disk_size_bytes", value: totalBytes },
   ];
 }

@@ -187,8 +187,13 @@ export class HostGroup implements RemoteHosts {
   }
 
   async request(request: ControlRequest<Exclude<ControlKind, "watch">>): Promise<ControlReply> {
-    if (request.verb === "engine-servers")
-      return { kind: "engine-servers", ...(await this.#survey.current()) };
+    if (request.verb === "engine-servers") {
+      const [count, isPasswordUnused] = await Promise.all([
+        this.#survey.current(),
+        this.#engine.isPasswordUnused?.().catch(() => undefined),
+      ]);
+      return { kind: "engine-servers", ...count, isPasswordUnused };
+    }
     if (request.verb === "member-add" && (await this.#buildOwnRecord()).isLogLost === true)
       return refused(
         `No replica can be added, because etcd or PostgreSQL has lost entries of the market's log. ${quoteCommand("status")} says what to do.`,

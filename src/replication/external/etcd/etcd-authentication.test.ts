@@ -1,5 +1,6 @@
 /** Tests the etcd driver against real servers that require a password. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -69,7 +70,8 @@ test("the etcd driver works with a server that requires a password", { skip }, a
       const refused = {
         [cluster.url()]: /etcdserver: user name is empty; .*USER:PASSWORD@HOST/,
         [cluster.url("shop:wrong-secret@")]: /invalid user ID or password; check .*BAZAAR_LOG_PASSWORD$/,
-        [`${url}/another`]: /etcdserver: permission denied; .*grant-permission/,
+        [`${url}/another`]:
+          /etcdserver: permission denied; .*etcdctl --endpoints \S+ --user root role grant-permission/,
       };
       for (const [address, expected] of Object.entries(refused)) {
         const engine = openTestEngine(t, address);
@@ -168,6 +170,8 @@ test("the etcd driver uses a renewed certificate, key and authority when it conn
       () => false,
     );
   await until(answers);
+  const advised = `${(await engine.servers?.())?.etcdctl} endpoint health`;
+  assert.equal(spawnSync("sh", ["-c", advised]).status, 0, advised);
 
   copyFileSync(makeCertificate(t).cert, files.cert);
   await assert.doesNotReject(unconnected.read(), "the earlier files are used until the key is renewed too");

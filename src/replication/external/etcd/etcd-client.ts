@@ -52,6 +52,18 @@ export class EtcdClient {
     }
   }
 
+  /** Whether this client has a password, but etcd lets anybody read `key`, which is in base64. */
+  async isPasswordUnused(key: string): Promise<boolean> {
+    if (this.#user === undefined) return false;
+    try {
+      await this.#gateway.post("/v3/kv/range", { key, count_only: true, serializable: true }, undefined);
+      return true;
+    } catch (error) {
+      if (isEtcdError(error, "no-user")) return false;
+      throw error;
+    }
+  }
+
   close(): void {
     this.#gateway.close();
   }
@@ -71,7 +83,7 @@ export class EtcdClient {
       return String(token);
     } catch (error) {
       // Continue without a token if etcd has authentication turned off. So an operator can configure the password on
-      // all hosts first, and enable authentication afterwards.
+      // all hosts first, and enable authentication afterwards. `doctor` warns until then.
       if (isEtcdError(error, "no-authentication")) return undefined;
       this.#loginAgainAt = performance.now() + (isEtcdError(error, "wrong-password") ? loginRetryMs : 0);
       throw error;

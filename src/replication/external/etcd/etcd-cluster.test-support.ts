@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import type { Login } from "../port/engine-url.ts";
 import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
+import { etcdctlCommand } from "./etcdctl-command.ts";
 
 export const hasEtcd = spawnSync("etcd", ["--version"]).status === 0;
 export const skipWithoutEtcd = !hasEtcd && "etcd is not installed";
@@ -53,7 +54,8 @@ export class EtcdCluster {
   }
 
   get options(): EtcdOptions {
-    return { endpoints: this.members.map(({ port }) => ({ host, port })), timeoutMs: 1_000 };
+    const endpoints = this.members.map(({ port }) => ({ host, port }));
+    return { endpoints, timeoutMs: 1_000, etcdctl: etcdctlCommand({ endpoints, hasLogin: false }) };
   }
 
   /** The address for `up --log`. `login` has the form `user:password@`. */

@@ -29,8 +29,8 @@ export interface EtcdEngineOptions extends EtcdOptions {
 const chunksPerRead = { min: 2, max: 16 } as const;
 /** If the user lacks permission to compact, the driver waits this long before it tries again. */
 const compactionRetryMs = 60_000;
-const compactionAdvice =
-  "its history grows until the quota is full. Run `etcdctl user grant-role USER root`, or start every member with --auto-compaction-mode periodic --auto-compaction-retention 1m and add compaction=external to the address";
+const compactionAdvice = (etcdctl: string): string =>
+  `its history grows until the quota is full. Run \`${etcdctl} user grant-role USER root\`, or start every member with --auto-compaction-mode periodic --auto-compaction-retention 1m and add compaction=external to the address`;
 
 const base64 = (data: string | Uint8Array): string => Buffer.from(data as Uint8Array).toString("base64");
 
@@ -48,6 +48,7 @@ export class EtcdEngine implements Engine {
   readonly #client: EtcdClient;
   readonly #members: EtcdMembers;
   readonly #prefix: string;
+  readonly #etcdctl: string;
   readonly #shouldCompact: boolean;
   readonly #closing = new AbortController();
   /**
@@ -60,6 +61,7 @@ export class EtcdEngine implements Engine {
   constructor(options: EtcdEngineOptions, prefix: string) {
     this.#client = new EtcdClient(options);
     this.#prefix = prefix;
+    this.#etcdctl = options.etcdctl;
     this.#members = new EtcdMembers(options, this.#recordKey);
     this.#shouldCompact = !options.compactedExternally;
   }
@@ -136,7 +138,7 @@ export class EtcdEngine implements Engine {
       // has compacted.
       if (isEtcdError(cause, "compacted")) return;
       if (!isEtcdError(cause, "not-permitted")) throw cause;
-      const message = `etcd refuses to compact: ${cause.etcdMessage}; ${compactionAdvice}`;
+      const message = `etcd refuses to compact: ${cause.etcdMessage}; ${compactionAdvice(this.#etcdctl)}`;
       const error = new EtcdError(cause.kind, message, cause.etcdMessage, cause);
       this.#refusedCompaction = { error, at: performance.now() };
       throw error;
@@ -202,8 +204,12 @@ export class EtcdEngine implements Engine {
     return new Map(found.map(({ key, value }) => [text(key).slice(this.#prefix.length), text(value)]));
   }
 
-  servers(): Promise<EngineServers> {
-    return this.#members.survey();
+  async servers(): Promise<EngineServers> {
+    return { ...(await this.#members.survey()), etcdctl: this.#etcdctl };
+  }
+
+  isPasswordUnused(): Promise<boolean> {
+    return this.#client.isPasswordUnused(this.#recordKey);
   }
 
   close(): Promise<void> {

@@ -39,7 +39,10 @@ test("the errors for a full etcd quota and for an oversized request tell the ope
       /(too large|than max); .*--max-request-bytes/,
     );
   const fill = until(() => engine.putRecord("a", "x".repeat(100_000)).then(() => false));
-  const full = /etcdserver: mvcc: database space exceeded; .*etcdctl alarm disarm/;
+  const etcdctl = `etcdctl --endpoints 'http://127.0.0.1:${cluster.members[0]?.port}'`;
+  const full = new RegExp(
+    `etcdserver: mvcc: database space exceeded; .*${etcdctl} compact.*${etcdctl} alarm disarm`,
+  );
   await assert.rejects(fill, full);
   await assert.rejects(engine.write(firstRecord, undefined), full);
 });

@@ -16,6 +16,8 @@ export interface GatewayOptions {
   readonly tls?: () => ConnectionOptions;
   /** An etcd server that does not answer within this time is considered down. */
   readonly timeoutMs: number;
+  /** The result of `etcdctlCommand` for this cluster, with which advice to the operator begins its commands. */
+  readonly etcdctl: string;
 }
 
 export type EtcdAnswer = Readonly<Record<string, unknown>>;
@@ -44,7 +46,7 @@ export class EtcdGateway {
 
   /** Posts a request, and rejects with `EtcdError` on failure. With a watcher, the promise settles when the watch ends. */
   post(path: string, body: unknown, token: string | undefined, watcher?: Watcher): Promise<EtcdAnswer> {
-    const { endpoints, tls, timeoutMs } = this.#options;
+    const { endpoints, tls, timeoutMs, etcdctl } = this.#options;
     const asked = this.#currentEndpointIndex;
     const { host, port } = endpoints[asked % endpoints.length] as GatewayOptions["endpoints"][number];
     const headers = token === undefined ? {} : { authorization: token };
@@ -92,13 +94,13 @@ export class EtcdGateway {
           text = lines.pop() ?? "";
           for (const line of lines.filter((one) => one !== "")) {
             clearTimeout(timer);
-            if (!isOver) watcher.onAnswer(parseAnswer(line, response));
+            if (!isOver) watcher.onAnswer(parseAnswer(line, response, etcdctl));
           }
         }
         clearTimeout(timer);
         if (isStream && text === "")
           throw new Error("etcd unexpectedly closed the watch stream, which reports changes to keys");
-        resolve(parseAnswer(text, response));
+        resolve(parseAnswer(text, response, etcdctl));
       };
       sent.on("response", (response) => void read(response).catch(fail));
       sent.on("error", fail);
@@ -136,19 +138,20 @@ interface GatewayResponse extends EtcdAnswer {
 }
 
 /** Parses a response. Throws if it is an error, or does not come from etcd. */
-function parseAnswer(text: string, { statusCode, headers }: IncomingMessage): EtcdAnswer {
+function parseAnswer(text: string, { statusCode, headers }: IncomingMessage, etcdctl: string): EtcdAnswer {
   const parsed: GatewayResponse | undefined = parseJsonObject(text);
   const answer = parsed?.result ?? parsed ?? {};
   const { header, message, error, canceled, cancel_reason: reason } = answer;
   // etcd keeps the stream of a cancelled watch open, so throw to end it.
-  if (canceled) throw etcdRefusal(reason ?? "the watch was canceled");
+  if (canceled) throw etcdRefusal(reason ?? "the watch was canceled", etcdctl);
   if (statusCode === 200 && header !== undefined) return answer;
   const words = message ?? (typeof error === "string" ? error : error?.message);
-  if (typeof words === "string") throw etcdRefusal(words);
+  if (typeof words === "string") throw etcdRefusal(words, etcdctl);
   // If etcd refuses a request before it reaches the JSON gateway (for example because the client certificate has a
   // common name), the error is plain text.
   const isPlain = statusCode !== 404 && headers["content-type"]?.startsWith("text/plain");
-  if (statusCode !== 200 && isPlain) throw etcdRefusal(text.trim().replace(/\s+/g, " ").slice(0, 200));
+  if (statusCode !== 200 && isPlain)
+    throw etcdRefusal(text.trim().replace(/\s+/g, " ").slice(0, 200), etcdctl);
   throw new Error(
     `the answer is not from etcd (status ${statusCode}); is another program listening at this address, or is --enable-grpc-gateway off?`,
   );

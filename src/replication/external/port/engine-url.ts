@@ -112,6 +112,12 @@ export function ignoresAuthorityVariable(url: string, environment: NodeJS.Proces
   return mode === "verify-full" ? authority !== "system" : mode !== "disable";
 }
 
+/** Whether the address itself turns TLS off. PGSSLMODE does not count, because it may be meant for another program. */
+export function disablesTls(url: string): boolean {
+  const address = parseEngineUrl(url, {});
+  return typeof address !== "string" && tlsModeOf(address.options) === "disable";
+}
+
 function parseUserAndPassword(login: string): Login {
   const [name = "", ...password] = login.split(":");
   return { name: percentDecode(name), password: percentDecode(password.join(":")) };

@@ -76,6 +76,8 @@ export interface EngineServers {
   readonly absent?: readonly string[];
   /** For etcd: the addresses, as `host:port`, at which a read failed. */
   readonly failedAddresses?: readonly string[];
+  /** For etcd: the command `etcdctl`, with the flags that reach this cluster. */
+  readonly etcdctl?: string;
 }
 
 /** Under this prefix and its id, each replica publishes the index up to which it no longer needs the log. */
@@ -131,5 +133,7 @@ export interface Engine {
   transport?(): Transport | undefined;
   /** Counts the engine's servers. Resolves to `undefined` if the address says that Bazaar is to expect no standby. */
   servers?(): Promise<EngineServers | undefined>;
+  /** Asks the engine anew whether it admits this host without a login, although the address has a password. */
+  isPasswordUnused?(): Promise<boolean>;
   close(): Promise<void>;
 }

@@ -35,6 +35,14 @@ export class PostgresClient {
     return [...this.#sessions].at(-1)?.transport;
   }
 
+  /** Logs in anew, because the server's rules may have changed since the pooled connections were opened. */
+  async isPasswordUnused(): Promise<boolean> {
+    const session = await this.#connect();
+    session.close();
+    this.#sessions.delete(session);
+    return session.isPasswordUnused;
+  }
+
   close(): void {
     this.#closed = true;
     for (const session of this.#sessions) session.close();

@@ -1,4 +1,5 @@
 /** Opens a connection to one PostgreSQL server, and logs in, as securely as the options demand. */
+import { BlockList, isIPv6, type Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import type { Client } from "pg";
 import type { Login } from "../port/engine-url.ts";
@@ -15,6 +16,8 @@ export interface ConnectOptions {
    * first.
    */
   readonly optionalTls?: "allow" | "prefer" | undefined;
+  /** Lets a server beyond loopback have the password in clear, or its MD5 hash, on a connection without TLS. */
+  readonly allowsClearPassword?: boolean | undefined;
   /**
    * SCRAM channel binding (RFC 5802, section 6): the server proves that it knows the password, and that no man in the
    * middle terminates the TLS connection.
@@ -29,8 +32,24 @@ export interface ConnectOptions {
   readonly serverOptions?: string | undefined;
 }
 
+export interface PostgresConnection {
+  readonly client: Client;
+  /** Whether Bazaar had a password, and the server admitted it without that or a client certificate. */
+  readonly isPasswordUnused: boolean;
+}
+
+/** The events of `pg` for the login methods that reveal the password, or a hash that serves as one. SCRAM does not. */
+const revealingLoginEvents = ["authenticationCleartextPassword", "authenticationMD5Password"] as const;
+
+const loopback = new BlockList();
+loopback.addSubnet("127.0.0.0", 8);
+loopback.addAddress("::1", "ipv6");
+
 /** Connects and logs in. Throws `PostgresError` on failure. */
-export async function connectPostgres(endpoint: PostgresEndpoint, options: ConnectOptions): Promise<Client> {
+export async function connectPostgres(
+  endpoint: PostgresEndpoint,
+  options: ConnectOptions,
+): Promise<PostgresConnection> {
   const { optionalTls } = options;
   const tls = options.tls?.();
   const [first, second] = optionalTls === "allow" ? [undefined, tls] : [tls, undefined];
@@ -54,7 +73,7 @@ async function attemptConnection(
   tls: ConnectionOptions | undefined,
   endpoint: PostgresEndpoint,
   options: ConnectOptions,
-): Promise<Client> {
+): Promise<PostgresConnection> {
   // Only a market whose log is on PostgreSQL loads the driver.
   const { Client } = await import("pg");
   const { database, channelBinding, timeoutMs, connectTimeoutMs, applicationName, serverOptions } = options;
@@ -75,9 +94,15 @@ async function attemptConnection(
   // the same error.
   client.on("error", () => {});
   if (channelBinding === "require") requireChannelBinding(client, endpoint);
+  if (tls === undefined && !options.allowsClearPassword) keepPasswordOffNetwork(client, endpoint);
+  let isPasswordUnused = Boolean(user?.password) && tls?.cert === undefined;
+  for (const event of [...revealingLoginEvents, "authenticationSASL"])
+    client.connection.once(event, () => {
+      isPasswordUnused = false;
+    });
   try {
     await client.connect();
-    return client;
+    return { client, isPasswordUnused };
   } catch (error) {
     client.connection.stream.destroy();
     throw error;
@@ -85,17 +110,33 @@ async function attemptConnection(
 }
 
 /**
- * Aborts the login unless the server uses channel binding. By itself, the `pg` package accepts whatever method the
- * server asks for. These listeners run before those of `pg`.
+ * By itself, the `pg` package accepts whatever login method the server asks for. A listener that was added before
+ * `connect` runs before those of `pg`, so after this call `pg` can send nothing.
  */
-function requireChannelBinding({ connection }: Client, endpoint: PostgresEndpoint): void {
-  const refuse = (): void => {
-    connection.stream.destroy();
-    const reason =
-      "offers no channel binding: have it authenticate this user by scram-sha-256, or write channel_binding=prefer";
-    connection.emit("error", new PostgresError(endpoint, reason));
-  };
-  connection.on("authenticationCleartextPassword", refuse).on("authenticationMD5Password", refuse);
+function abortLogin({ connection }: Client, error: PostgresError): void {
+  connection.stream.destroy();
+  connection.emit("error", error);
+}
+
+/** Aborts a login that would reveal the password, unless the socket's peer is on loopback. The host's name proves nothing. */
+function keepPasswordOffNetwork(client: Client, endpoint: PostgresEndpoint): void {
+  const reason =
+    "asks for the password on a connection without TLS, where others could read it, so Bazaar has not sent it: enable TLS or scram-sha-256 on the server, or add sslmode=disable to the address if the network is private";
+  for (const event of revealingLoginEvents)
+    client.connection.on(event, () => {
+      const { remoteAddress: peer = "" } = client.connection.stream as Socket;
+      if (!loopback.check(peer, isIPv6(peer) ? "ipv6" : "ipv4"))
+        abortLogin(client, new PostgresError(endpoint, reason));
+    });
+}
+
+/** Aborts the login unless the server uses channel binding. */
+function requireChannelBinding(client: Client, endpoint: PostgresEndpoint): void {
+  const { connection } = client;
+  const reason =
+    "offers no channel binding: have it authenticate this user by scram-sha-256, or write channel_binding=prefer";
+  const refuse = (): void => abortLogin(client, new PostgresError(endpoint, reason));
+  for (const event of revealingLoginEvents) connection.on(event, refuse);
   connection.on("authenticationSASL", ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     if (!mechanisms.includes("SCRAM-SHA-256-PLUS")) refuse();
   });

@@ -67,6 +67,10 @@ export class PostgresEngine implements Engine {
     return this.#client.transport;
   }
 
+  isPasswordUnused(): Promise<boolean> {
+    return this.#client.isPasswordUnused();
+  }
+
   async servers(): Promise<EngineServers | undefined> {
     if (this.#isStandbyOptional) return undefined;
     // A missing privilege is no fault of the server, so it must not make the client abandon its connections.

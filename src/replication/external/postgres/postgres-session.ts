@@ -8,7 +8,7 @@
 import { connect } from "node:net";
 import type { Client } from "pg";
 import type { Transport } from "../port/engine.ts";
-import { type ConnectOptions, connectPostgres } from "./postgres-connect.ts";
+import { type ConnectOptions, connectPostgres, type PostgresConnection } from "./postgres-connect.ts";
 import { type PostgresEndpoint, PostgresError, toPostgresError } from "./postgres-error.ts";
 
 export interface PostgresOptions extends ConnectOptions {
@@ -73,6 +73,7 @@ const noStandbyProblem =
 
 export class PostgresSession {
   readonly endpoint: PostgresEndpoint;
+  readonly isPasswordUnused: boolean;
   readonly #client: Client;
   readonly #timeoutMs: number;
   /** PostgreSQL's last warning during the current statement. */
@@ -81,9 +82,14 @@ export class PostgresSession {
   /** Resolves when the server has received the request to cancel a statement, or cannot be reached. */
   #cancelling: Promise<void> | undefined;
 
-  private constructor(client: Client, endpoint: PostgresEndpoint, timeoutMs: number) {
+  private constructor(
+    { client, isPasswordUnused }: PostgresConnection,
+    endpoint: PostgresEndpoint,
+    timeoutMs: number,
+  ) {
     this.#client = client;
     this.endpoint = endpoint;
+    this.isPasswordUnused = isPasswordUnused;
     this.#timeoutMs = timeoutMs;
     client.on("notice", ({ code, message }) => {
       // Recognize warnings by their SQLSTATE class, 01, because the server may translate texts and severities.

@@ -7,8 +7,10 @@ import { countPostgresServers } from "./postgres-standbys.ts";
 test("each form of synchronous_standby_names gives the servers that are up, down, unknown and needed", () => {
   for (const [standbys, connected, own, expected] of [
     ["ANY 1 (a, b, c)", ["b"], "a", [2, 1, 0, 2]],
-    ["ANY 1 (a, b, c)", ["b", "barman"], "", [2, 1, 2, 2]],
-    ["ANY 1 (b, c, d)", ["b", "c"], "main", [3, 0, 1, 2]],
+    ["ANY 1 (a, b, c)", ["b", "barman"], "", [2, 1, 1, 2]],
+    ["ANY 1 (b, c, d)", ["b", "c"], "main", [3, 0, 0, 2]],
+    ["ANY 1 (b, c)", ["b"], "main", [2, 0, 0, 2]],
+    ["b", ["b", "pg_basebackup", "pg_receivewal"], "main", [2, 0, 0, 2]],
     ['first 2 ("B, 1", "c""")', ["b, 1", 'C"'], "", [3, 0, 0, 3]],
     ["2(b,c,d)", ["b", "c", "d"], "", [4, 0, 0, 3]],
     ["b", ["b", "c"], "", [2, 0, 1, 2]],

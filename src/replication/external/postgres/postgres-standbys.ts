@@ -20,10 +20,13 @@ export interface StandbysRow {
   readonly connected: readonly string[];
 }
 
+/** The default names of backup programs, which stream the write-ahead log as a standby does. */
+const backupProgramName = /^(pg_basebackup|pg_receivewal|barman_receive_wal|barman_streaming_backup)$/;
+
 /**
- * Expects a server for each name in the setting. The setting may name the primary too, so one absent name is `unknown`
- * unless the primary's own name is there. So is a connected standby that the setting does not name, because only a
- * failover manager could make it synchronous.
+ * Expects a server for each name in the setting. The setting may name the primary too, so one absent name is not
+ * counted unless the primary's own name is there. A connected standby that the setting does not name is `unknown`,
+ * because only a failover manager could make it synchronous.
  */
 export function countPostgresServers({ standbys, own, connected }: StandbysRow): EngineServers {
   const [, count = "1", list = standbys] = /^\s*(?:first|any)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(standbys) ?? [];
@@ -39,7 +42,7 @@ export function countPostgresServers({ standbys, own, connected }: StandbysRow):
     kind: "postgres",
     up: 1 + named.length,
     down: missing - doubtful,
-    unknown: connected.length - named.length + doubtful,
+    unknown: connected.filter((name) => !named.includes(name) && !backupProgramName.test(name)).length,
     needed: 1 + Number(count),
     standbys: named,
     absent,
