@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
+import { strangerActor } from "../../src/market/changes/stranger.ts";
 import { loadFeatureParts } from "../feature-parts.ts";
 
 type ArbitrariesByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;
@@ -43,6 +44,7 @@ const actorArbitrary = fc.oneof(
   { weight: 6, arbitrary: fc.constant({ key: operatorKey }) },
   fc.constant({ key: operatorKey, note: "counted" }),
   fc.constant({ key: operatorKey, buyer: "ann" }),
+  fc.constant(strangerActor),
   fc.integer({ min: 3, max: 12 }).map((id) => ({ key: { id, name: "web" } })),
 );
 

@@ -35,7 +35,11 @@ import {
   buyerLimits,
   holdOwnerOnlyPolicy,
 } from "../features/access/buyer-rules.ts";
-import { refuseHiddenItemPolicy, refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
+import {
+  refuseHiddenItemPolicy,
+  refuseHiddenLinesPolicy,
+  refuseHiddenOrderPolicy,
+} from "../features/access/hidden-items.ts";
 import { checkBeforeLatePayment } from "../features/holds/payments.ts";
 import { acceptShownNames } from "../features/holds/shown-names.ts";
 import { importLock } from "../features/imports/import-lock.ts";
@@ -78,7 +82,7 @@ export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)
 export const policies = {
   commands: {
     // Commands about orders, each with its list of policies.
-    place: [waitingListPriority, saleAdmission, reduceEntriesOnPurchase],
+    place: [refuseHiddenOrderPolicy, waitingListPriority, saleAdmission, reduceEntriesOnPurchase],
     cancel: [refuseChangedOrder],
     "return-units": [refuseChangedOrder],
     exchange: [

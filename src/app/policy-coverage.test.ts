@@ -13,7 +13,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { buyerHoldChangePolicy, buyerLimits, holdOwnerOnlyPolicy } from "../features/access/buyer-rules.ts";
-import { refuseHiddenLinesPolicy } from "../features/access/hidden-items.ts";
+import { refuseHiddenLinesPolicy, refuseHiddenOrderPolicy } from "../features/access/hidden-items.ts";
 import { holdMade } from "../features/holds/replies.ts";
 import {
   waitingListPriority,
@@ -85,6 +85,12 @@ const holdCoverage: EntryForEachPolicy<Commands["hold"], "offer" | "change-hold"
  * applies to `hold` must be listed in `holdCoverage` too.
  */
 const orderCoverage: EntryForEachPolicy<Commands["place"], "confirm-hold" | "settle-hold" | "exchange"> = [
+  {
+    policy: refuseHiddenOrderPolicy,
+    "confirm-hold": "It was checked when the units were held.",
+    "settle-hold": "Not needed: a late payment takes only items that the hold already had.",
+    exchange: "Not needed: only staff may exchange units.",
+  },
   {
     policy: waitingListPriority,
     "confirm-hold": "It was checked when the units were held.",

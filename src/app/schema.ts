@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter, DecodeError } from "../lib/bytes.ts";
 import { type Codec, integer, type ValueOf } from "../lib/codec.ts";
 import type { Actor, actorRecorded } from "../market/changes/actor.ts";
 import type { ChangeRow } from "../market/changes/change.ts";
+import { isStranger } from "../market/changes/stranger.ts";
 import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.ts";
 import type { AnyCommand } from "../market/core/command.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
@@ -24,7 +25,7 @@ import type { MarketState } from "../market/state/state.ts";
 import type { StoredRows } from "../market/state/stored-rows.ts";
 import type { RequestId } from "../market/values/request-id.ts";
 import { requestIdText } from "../market/values/request-id.ts";
-import { accessSince, correctionsSince } from "../market/versions.ts";
+import { accessSince, correctionsSince, safeDefaultsSince } from "../market/versions.ts";
 import { features } from "./features.ts";
 import { policies } from "./policies.ts";
 
@@ -75,6 +76,7 @@ export function requiredRules(command: AnyCommand): number {
   return Math.max(
     typeof since === "number" ? since : since(command),
     command.by === undefined ? 1 : accessSince,
+    isStranger(command.by) ? safeDefaultsSince : 1,
     command.by?.carriedFrom === undefined ? 1 : correctionsSince,
   );
 }

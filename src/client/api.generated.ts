@@ -37,7 +37,7 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
+            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless they may administer the market. */
             readonly hidden?: boolean;
             /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
@@ -71,7 +71,7 @@ export interface components {
                  * @description When sales end.
                  */
                 readonly availableUntil?: string;
-                /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
+                /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless they may administer the market. */
                 readonly hidden?: boolean;
                 /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
                 readonly coversBundles?: boolean;
@@ -149,7 +149,7 @@ export interface components {
              * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless they may administer the market. `null` removes it. */
             readonly hidden?: boolean | null;
             /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;
@@ -219,7 +219,7 @@ export interface components {
              * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless they may administer the market. `null` removes it. */
             readonly hidden?: boolean | null;
             /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;
@@ -947,7 +947,7 @@ export interface components {
              * @description When sales end.
              */
             readonly availableUntil?: string;
-            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`. */
+            /** @description If true, buyers cannot see the item. Callers without a key cannot see it either, unless they may administer the market. */
             readonly hidden?: boolean;
             /** @description If true, the item's sale dates and purchase limits also apply to the bundles that contain it. */
             readonly coversBundles?: boolean;
@@ -980,7 +980,7 @@ export interface components {
              * @description The time from which the item can no longer be bought. It must not be before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
-            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`. `null` removes it. */
+            /** @description If true, the item is hidden from buyers. It is also hidden from callers without a key, unless they may administer the market. `null` removes it. */
             readonly hidden?: boolean | null;
             /** @description If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits. `null` removes it. */
             readonly coversBundles?: boolean | null;

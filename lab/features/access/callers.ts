@@ -9,6 +9,7 @@ import { epochMs } from "../../sim/modules/clock.ts";
 import type { Outcome, Request } from "../../sim/modules/http.ts";
 import { signToken } from "../../sim/modules/verify-token.ts";
 import type { CallerIdentity, RecordedCall } from "./model-calls.ts";
+import { draftItem } from "./model-hidden.ts";
 import type { AccessSituation } from "./situations.ts";
 
 /** An API key, or the operator's token, with the identity that it proves. */
@@ -121,6 +122,8 @@ export class Callers {
     const assignedKey = outcome.kind === "reply" ? outcome.headers.get("idempotency-key") : undefined;
     const call: RecordedCall = {
       ...{ by, method, url, start, end: clients.schedule.now },
+      isProxied: "x-forwarded-for" in headers,
+      asksForDraft: request.body?.includes(`"${draftItem.name}"`) === true,
       token: isDoubtful ? "doubtful" : token,
       isOpenRead: wasOpen || (isTokenRead && this.#mayBelieveMarketOpen(port)),
       idempotencyKey: request.headers?.["idempotency-key"]?.replaceAll('"', "") ?? assignedKey,
@@ -145,6 +148,7 @@ function summarizeReply(url: string, outcome: Outcome): Partial<RecordedCall> {
     position: headers.has("bazaar-position") ? Number(headers.get("bazaar-position")) : undefined,
     isSlowed: headers.get("ratelimit-policy")?.includes("wrong-credentials") === true,
     hasFigures: body.includes('"unitsSold":'),
+    hasHiddenItem: body.includes('"hidden":true'),
     isReplayed: headers.has("idempotent-replayed"),
     shown: shown as Required<RecordedCall>["shown"],
   };
@@ -159,6 +163,7 @@ function* situationsReachedBy(
     yield by === undefined ? "a stranger was refused" : "a key was revoked while its change was under way";
   if (reason === "invalid-token")
     yield token === "expired" ? "an expired token was refused" : "a revoked key was refused";
+  if (reason === "item-not-found" && call.asksForDraft) yield "a stranger asked for a hidden item";
   if (reason === "buyer-limit") yield "a buyer reached a limit";
   if (reason === "hold-not-found" && by?.buyer !== undefined) yield "a buyer asked for another's hold";
   if (status !== 200 || method === "GET") return;

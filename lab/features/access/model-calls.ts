@@ -39,6 +39,11 @@ export interface RecordedCall {
   readonly isReplayed?: boolean;
   /** Whether the reply says how much of an item was sold. */
   readonly hasFigures?: boolean;
+  readonly hasHiddenItem?: boolean;
+  /** Whether the request has a proxy's header. */
+  readonly isProxied?: boolean;
+  /** Whether the request's body names the item that the operator hides from time to time. */
+  readonly asksForDraft?: boolean;
   /** The orders and holds in the reply. Only orders have a number. */
   readonly shown?: readonly { readonly number?: number; readonly id?: unknown; readonly customer?: string }[];
 }

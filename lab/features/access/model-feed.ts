@@ -8,6 +8,7 @@ export interface FeedChange {
   readonly by?: CallerIdentity;
   readonly key?: { readonly id: number; readonly status: string };
   readonly access?: { readonly kind: string; readonly hideSalesFigures?: boolean };
+  readonly item?: { readonly name: string; readonly hidden?: boolean };
   readonly hold?: { readonly status: string };
   readonly order?: { readonly number: number };
 }
@@ -107,6 +108,7 @@ function findAccessChanges(
 export function findForbiddenAnonymousRead(
   feed: readonly FeedChange[],
   calls: readonly RecordedCall[],
+  hasToken = false,
 ): string | undefined {
   const changes = findAccessChanges(feed, calls);
   for (const call of calls) {
@@ -119,7 +121,9 @@ export function findForbiddenAnonymousRead(
       return `a stranger read a private market: ${describeCall(call)}`;
     if (
       call.hasFigures &&
-      possible.every(({ kind, hideSalesFigures }) => kind !== "open" && hideSalesFigures)
+      possible.every(
+        ({ kind, hideSalesFigures }) => (kind !== "open" || hasToken || call.isProxied) && hideSalesFigures,
+      )
     )
       return `a stranger read hidden sales figures: ${describeCall(call)}`;
   }

@@ -26,6 +26,18 @@ export const mutants: MutantTable = {
     from: '!isRequest || accessAfter(market, later).kind === "open"',
     to: "true",
   },
+  "proxy-overlooked": {
+    rule: "a request that came through a proxy needs credentials for what only an operator may do",
+    file: "api/routes/access/gate.ts",
+    from: "createStrangers(copy, proxiedProblem)",
+    to: "this.#directStrangers",
+  },
+  "stranger-orders-hidden-item": {
+    rule: "the rules refuse a stranger's order of a hidden item",
+    file: "features/access/hidden-items.ts",
+    from: "isStranger(actor) ?",
+    to: "false ?",
+  },
   "cache-skips-the-gate": {
     rule: "a cached reply is only for callers who may read it",
     file: "processes/frontend/reads/cached-replies.ts",

@@ -9,9 +9,11 @@ import { jsonRequest } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { ApiKey, Callers } from "./callers.ts";
 import type { FeedChange } from "./model-feed.ts";
+import { draftItem } from "./model-hidden.ts";
 import type { AccessSituation } from "./situations.ts";
 
 const retryMs = 300;
+const draftPauseMsMax = 1_500;
 const accessSwitchIntervalMs = 4_000;
 /**
  * The probability that the shop switches to its new API key before the old one is revoked. Otherwise the shop keeps
@@ -68,6 +70,15 @@ export class Operator {
       this.#context.reached("the kind of access was changed");
     };
     this.#clients.repeat(accessSwitchIntervalMs, () => void change());
+  }
+
+  /** Hides and shows the draft item by turns, until the clients stop. */
+  async keepHidingDraft(): Promise<void> {
+    const clients = this.#clients;
+    for (let hidden = true; !clients.isStopped; hidden = !hidden) {
+      await this.#sendWrite(jsonRequest("PATCH", clients.itemPath(draftItem.name), { hidden }));
+      await clients.http.wait(clients.schedule.random() * draftPauseMsMax);
+    }
   }
 
   /**

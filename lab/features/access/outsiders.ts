@@ -5,6 +5,7 @@ import { writeUntilAnswered } from "../../sim/market/retried-write.ts";
 import { jsonRequest, orderWrite } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { ApiKey, Callers } from "./callers.ts";
+import { draftItem } from "./model-hidden.ts";
 
 const strangerClientId = 4_000_000;
 const strangerEveryMs = 300;
@@ -31,6 +32,23 @@ export function startStrangers(clients: Clients, callers: Callers): void {
       { client: strangerClientId, write: own, key: undefined },
       schedule.pick(ports),
     );
+  });
+}
+
+/** Starts anonymous clients that ask for the draft item or for the feed, directly or through a proxy. */
+export function probeHiddenItem(clients: Clients, callers: Callers): void {
+  const { schedule, ports } = clients;
+  const line = { name: draftItem.name, quantity: 1 };
+  const requests: readonly Request[] = [
+    { method: "GET", url: clients.itemPath(draftItem.name) },
+    { method: "GET", url: "/changes?after=0&limit=1" },
+    jsonRequest("POST", "/orders", line),
+    jsonRequest("POST", "/holds", line),
+  ];
+  clients.repeat(strangerEveryMs, () => {
+    const request = schedule.pick(requests);
+    const headers = { ...request.headers, ...(schedule.chance(0.5) && { "x-forwarded-for": "192.0.2.1" }) };
+    callers.sendProbe({ by: undefined }, schedule.pick(ports), { ...request, headers });
   });
 }
 

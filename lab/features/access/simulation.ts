@@ -5,14 +5,16 @@
  * The feature's own tests cover what is not simulated: limits on requests a second, scopes, and restored keys.
  */
 import { seededRandom } from "../../../src/lib/random.ts";
+import { hasRollingUpgrade } from "../../sim/market/rolling-upgrade.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { Buyers } from "./buyers.ts";
 import { Callers } from "./callers.ts";
 import { findBuyerLimitViolation } from "./invariants.ts";
 import { findWronglyAnsweredCall } from "./model-calls.ts";
 import { findForbiddenAnonymousRead, findUnauthorizedChange, findWrongAuthor } from "./model-feed.ts";
+import { draftItem, findHiddenItemViolation } from "./model-hidden.ts";
 import { Operator } from "./operator.ts";
-import { startStrangers, useExpiringTokens, useRevokedKey } from "./outsiders.ts";
+import { probeHiddenItem, startStrangers, useExpiringTokens, useRevokedKey } from "./outsiders.ts";
 import { type AccessSituation, situations } from "./situations.ts";
 
 const shareOfRunsWithKeys = 0.25;
@@ -54,6 +56,7 @@ export const seedUsesApiKeys = (seed: number): boolean => drawAccessPlan(seed) !
 
 export const simulation: Simulation<AccessSituation> = {
   situations,
+  items: (seed) => (seedUsesApiKeys(seed) ? [draftItem] : []),
   frontendSettings(seed) {
     const plan = drawAccessPlan(seed);
     if (plan === undefined) return {};
@@ -74,27 +77,32 @@ export const simulation: Simulation<AccessSituation> = {
     const buyers = new Buyers(scene, callers, operator);
     clients.sender = callers.authenticatedSender(() => operator.shopKey);
     return {
+      ownItems: [draftItem.name],
       start() {
         const begin = (): void => {
           void operator.setLimits(plan.startsClosed ? undefined : "shop");
           if (plan.switchesAccess) operator.keepSwitchingAccessMode();
+          void operator.keepHidingDraft();
           void operator.rotateKeys((key) => void useRevokedKey(clients, callers, key));
         };
         if (plan.beginsLate && !plan.startsClosed) void operator.isolateOnceRunning().then(begin);
         else begin();
         buyers.start();
         startStrangers(clients, callers);
+        probeHiddenItem(clients, callers);
         useExpiringTokens(clients, callers, () => operator.shopKey);
       },
       finalProblem: findBuyerLimitViolation,
       async readEverything() {
         const [feed] = await Promise.all([operator.readFeed(), buyers.queryAllHolds()]);
         const { calls } = callers;
+        const { hasToken } = plan;
         const problem =
           findWronglyAnsweredCall(calls) ??
           findUnauthorizedChange(feed) ??
           findWrongAuthor(feed, calls) ??
-          findForbiddenAnonymousRead(feed, calls);
+          findForbiddenAnonymousRead(feed, calls, hasToken) ??
+          findHiddenItemViolation(calls, { feed, hasToken, isUpgraded: hasRollingUpgrade(scene.seed) });
         if (problem !== undefined) clients.schedule.fail(new Error(problem));
       },
     };

@@ -11,6 +11,7 @@ export const situations = [
   "an answer was replayed to a rotated key",
   "a stranger ordered while the market was open",
   "a stranger was refused",
+  "a stranger asked for a hidden item",
   "a buyer held units",
   "a buyer's hold was confirmed",
   "a buyer reached a limit",

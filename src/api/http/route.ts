@@ -8,9 +8,10 @@ import type { Command, Refusal } from "../../app/schema.ts";
 import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
-import { accessSince } from "../../market/versions.ts";
+import { strangerActor } from "../../market/changes/stranger.ts";
+import { accessSince, safeDefaultsSince } from "../../market/versions.ts";
 import { type Consistency, parseConsistency } from "./reads/consistency.ts";
-import type { AccessRule } from "./request/caller.ts";
+import { type AccessRule, isPublicCaller } from "./request/caller.ts";
 import { hasRulesVersion } from "./request/has-rules.ts";
 import { type HttpContext, type NodeHttpContext, rejectRequest } from "./request/http-context.ts";
 import { readJson } from "./request/json-body.ts";
@@ -230,14 +231,20 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
 /**
  * Returns the actor (API key, buyer and note) to record in the request's commands. Returns undefined if there is no
  * note and the market's rules version is too old to record actors. With a note, it always returns an actor, so that
- * such a market refuses the request instead of dropping the note.
+ * such a market refuses the request instead of dropping the note. A caller without credentials who may not administer
+ * the market is marked as a stranger, once the rules know that mark.
  */
 export function actorForCommands(
   { replicas }: ChangeContext,
-  { caller: { actor } }: HttpContext,
+  { caller }: HttpContext,
   note?: string,
 ): Actor | undefined {
+  const { actor } = caller;
   if (note !== undefined) return { ...actor, note };
+  if (actor === undefined)
+    return isPublicCaller(caller) && hasRulesVersion(replicas.rules, safeDefaultsSince)
+      ? strangerActor
+      : undefined;
   return hasRulesVersion(replicas.rules, accessSince) ? actor : undefined;
 }
 

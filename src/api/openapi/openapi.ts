@@ -173,7 +173,7 @@ const anonymousAccessTexts = {
   shop: " Unless the market's access is `private`, no key is needed.",
   open: " If the market's access is `open`, callers need no key.",
   tokenless:
-    " If the market's access is `open`, callers need no key, unless a token in `BAZAAR_TOKEN` or `data/token` protects the market.",
+    " If the market's access is `open`, callers need no key, unless a token in `BAZAAR_TOKEN` or `data/token` protects the market, or the request came through a proxy.",
   never: "",
 } as const;
 

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../../lab/harness/http.ts";
 import { exportLimits } from "../../../src/api/http/request/limits.ts";
+import { localTokenHeaders } from "../../../src/api/routes/access/access.test-support.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
 import {
   startWorldForTest,
@@ -18,10 +19,10 @@ const skip = skipWithoutProxy("nginx");
 
 const exportedOrderCount = 2 * exportLimits.rowsPerPage + 1;
 
-/** Starts nginx as a reverse proxy for `upstream`, and returns its URL. */
+/** Starts nginx as a reverse proxy for `upstream` that adds the operator's credentials, and returns its URL. */
 async function startNginx(t: TestContext, upstream: string): Promise<string> {
   const port = await choosePort();
-  const site = `server { listen 127.0.0.1:${port}; location / { proxy_pass ${upstream}; proxy_http_version 1.0; } }`;
+  const site = `server { listen 127.0.0.1:${port}; location / { proxy_pass ${upstream}; proxy_http_version 1.0; proxy_set_header Authorization "${localTokenHeaders.authorization}"; } }`;
   await startProxy(t, "nginx", port, site);
   return `http://127.0.0.1:${port}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Tests the nginx and Caddy configurations in deploy/ as reverse proxies for a `shop` market. Only their addresses,
- * certificates and idle timeout are changed.
+ * Tests the nginx and Caddy configurations in deploy/ as reverse proxies for a `shop` market and an `open` one. Only
+ * their addresses, certificates and idle timeout are changed.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -17,6 +17,7 @@ import { readEventStream, stockEvent } from "../../../src/api/routes/live/page.t
 import { makeCertificate, skipWithoutOpenssl } from "../../../src/lib/certificate.test-support.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
 import { portOf } from "../../../src/lib/net/server-socket.ts";
+import { stdoutOf } from "../access.test-support.ts";
 import { collectPageErrors, launchChromium, skipWithoutChromium } from "../browser.test-support.ts";
 import { callOverHttps, type SecureAnswer, type SecureRequest, shopHostname } from "../https.test-support.ts";
 import { isFullDepth, registerCleanup, shareMarket } from "../market.test-support.ts";
@@ -27,6 +28,9 @@ const market = shareMarket({
   ...{ standalone: true, environment: { BAZAAR_TOKEN: operatorToken } },
   words: ["--access", "shop", "--trust-proxy", "127.0.0.1"],
 });
+
+/** Has no token, and trusts no proxy. */
+const openMarket = shareMarket({ standalone: true, words: ["--access", "open"] });
 
 const idleSeconds = 2;
 
@@ -90,7 +94,72 @@ async function setRateLimitPerAddress(requestsPerAddress: number): Promise<void>
   );
 }
 
+test("behind nginx with a bare proxy_pass, a visitor may not administer an open market", {
+  skip: skipWithoutProxy("nginx"),
+}, async (t) => {
+  const port = await choosePort();
+  await startProxy(
+    t,
+    "nginx",
+    port,
+    `server { listen 127.0.0.1:${port}; location / { proxy_pass ${openMarket().url}; } }`,
+  );
+  assert.equal((await call(`http://127.0.0.1:${port}/stocks`)).status, 200);
+  assert.equal((await call(`http://127.0.0.1:${port}/orders`)).status, 401);
+});
+
 for (const name of ["nginx", "caddy"] as const) {
+  test(`behind ${name} with the configuration in deploy/, a visitor of an open market can shop but not administer`, {
+    skip: skipWithoutProxy(name) || skipWithoutOpenssl,
+  }, async (t) => {
+    const files = makeCertificate(t, shopHostname);
+    const port = await choosePort();
+    await startProxy(t, name, port, adaptProxyConfig(name, port, openMarket().port, files));
+    const visit = (request: string, body?: object, headers: Record<string, string> = {}) => {
+      const [method = "", path = ""] = request.split(" ");
+      return callOverHttps(`https://127.0.0.1:${port}/bazaar${path}`, {
+        ...{
+          method,
+          ca: readFileSync(files.cert),
+          headers: { "content-type": "application/json", ...headers },
+        },
+        ...(body && { body: JSON.stringify(body) }),
+      });
+    };
+    const draft = { name: `draft-${name}`, quantity: 1 };
+    dataOf(
+      await call(`${openMarket().url}/stocks`, {
+        method: "POST",
+        body: { ...draft, priceMinor: 5, hidden: true },
+      }),
+    );
+    dataOf(await call(`${openMarket().url}/stocks/${draft.name}`));
+    assert.equal((await visit(`GET /stocks/${draft.name}`)).status, 404);
+    assert.equal((await visit("POST /orders", draft)).status, 404);
+
+    const customer = "ada@example.org";
+    const { number, secret } = parseOkReply(
+      await visit("POST /orders", { name: "FishCo", quantity: 1, customer }),
+    ).data;
+    assert.equal(parseOkReply(await visit(`GET /orders/${number}`)).data.customer, undefined);
+    assert.equal(parseOkReply(await visit(`GET /orders/${number}?secret=${secret}`)).data.customer, customer);
+
+    const { secret: key } = JSON.parse(
+      await stdoutOf(openMarket(), "key", "add", name, "--scope", "admin", "--json"),
+    );
+    for (const [request, body] of [
+      ["GET /to-ship"],
+      ["GET /orders?format=csv"],
+      ["PATCH /stocks/FishCo", { priceMinor: 1 }],
+      ["POST /customers/forget", { customer: "nobody" }],
+    ] as const) {
+      const refusal = await visit(request, body);
+      assert.equal(refusal.status, 401, request);
+      assert.match(refusal.body, /came through a proxy.*bazaar key add.*Authorization: Bearer/);
+      assert.equal((await visit(request, body, { authorization: `Bearer ${key}` })).status, 200, request);
+    }
+  });
+
   test(`the market works behind ${name} with the configuration in deploy/`, {
     skip: skipWithoutProxy(name) || skipWithoutOpenssl,
   }, async (t) => {

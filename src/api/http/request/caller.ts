@@ -17,7 +17,7 @@ export interface AccessRule {
   /**
    * The strictest access mode in which callers without credentials may use this route. No mode is stricter than
    * `private`, so that value lets every caller pass unchecked. `tokenless` requires an open market without
-   * `BAZAAR_TOKEN`.
+   * `BAZAAR_TOKEN`, and a request that did not come through a proxy.
    */
   readonly strangers: "private" | "shop" | "open" | "tokenless" | "never";
 }
@@ -25,13 +25,13 @@ export interface AccessRule {
 export const allowEverybody: AccessRule = { keys: "any", buyers: true, strangers: "private" };
 /** Allows all API keys, buyers, and callers without credentials unless the market is private. */
 export const allowVisitors: AccessRule = { keys: "any", buyers: true, strangers: "shop" };
-/** The callers who see hidden items and sales figures. */
-export const allowStaff: AccessRule = { keys: ["read", "checkout", "stock"], strangers: "open" };
 /**
  * Allows API keys with one of these scopes. Also allows anonymous callers if the market is open (requires no API keys)
- * and has no `BAZAAR_TOKEN`.
+ * and has no `BAZAAR_TOKEN`, unless the request came through a proxy.
  */
 export const allowOperators = (...keys: readonly Scope[]): AccessRule => ({ keys, strangers: "tokenless" });
+/** The callers who see hidden items and sales figures. */
+export const allowStaff = allowOperators("read", "checkout", "stock");
 /**
  * Allows API keys with one of these scopes. Also allows anonymous callers if the market is open (requires no API keys).
  */
@@ -59,8 +59,8 @@ export interface Caller {
 }
 
 /**
- * Whether the caller is not staff. That is a buyer, an API key that may only ship orders, or an anonymous caller in a
- * market that requires API keys.
+ * Whether the caller is not staff. That is a buyer, an API key that may only ship orders, or an anonymous caller who
+ * may not administer the market.
  */
 export const isPublicCaller = (caller: Caller): boolean => caller.lacks(allowStaff) !== undefined;
 
@@ -79,6 +79,8 @@ export const recheckPermission = async (caller: Caller, allow: AccessRule): Prom
 /** The headers of a request, as a flat list of names and values. */
 export interface RequestHead {
   readonly rawHeaders: readonly string[];
+  /** Absent on the fast path, which accepts only HTTP/1.1. */
+  readonly httpVersion?: string;
 }
 export interface Peer {
   readonly remoteAddress?: string | undefined;

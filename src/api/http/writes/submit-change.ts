@@ -1,6 +1,7 @@
 /** The steps that all write requests share: read the body, submit a command, and answer with the result. */
 
 import { type Decision, type IdentifiedCommand, schema } from "../../../app/schema.ts";
+import { isPublicCaller } from "../request/caller.ts";
 import {
   type BufferedHttpContext,
   type HttpContext,
@@ -111,17 +112,18 @@ export function submitChange(
 }
 
 /**
- * Returns the context for rendering a reply to this caller. Buyers get the public renderer, which omits hidden
- * components of the bundles that they ordered.
+ * Returns the context for rendering a reply to this caller. Buyers and strangers get the public renderer, which omits
+ * hidden components of the bundles that they ordered. They also get the secret with which they can read their order.
  */
-function viewContextForCaller(
+export function viewContextForCaller(
   context: ViewContext,
   { caller }: HttpContext,
-  showOrder: ViewContext["showOrder"],
+  showOrder?: ViewContext["showOrder"],
 ): ViewContext {
-  if (showOrder === undefined && caller.actor?.buyer === undefined) return context;
+  const isPublic = isPublicCaller(caller);
+  if (showOrder === undefined && !isPublic) return context;
   const { views, renderer, hasToken, idempotencyKeys } = context;
-  return { views, renderer: renderer.for("public"), showOrder, hasToken, idempotencyKeys };
+  return { views, renderer: renderer.for("public"), showOrder, hasToken, isPublic, idempotencyKeys };
 }
 
 export function answerChange(

@@ -223,6 +223,37 @@ describe("authentication and authorization of requests", { concurrency: true }, 
       await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
   });
 
+  test("every sign of a proxy makes an operator's request need credentials, also on a connection that was used without it", async (t) => {
+    const world = await startWorldForTest(t);
+    const list = async (headers: Record<string, string>) =>
+      statusAndReason(await world.get("/orders", { headers }));
+    for (const name of [
+      "X-Forwarded-For",
+      "x-forwarded-host",
+      "X-Forwarded-Proto",
+      "Forwarded",
+      "X-Real-IP",
+      "VIA",
+    ]) {
+      assert.deepEqual(await list({ [`not-${name}`]: "x" }), okOutcome);
+      assert.deepEqual(await list({ [name]: "" }), [401, "unauthorized"], name);
+      assert.deepEqual(await list({ [name]: "127.0.0.1", ...localTokenHeaders }), okOutcome);
+      for (const foreign of [bearer("opaque"), await buyerTokenHeaders({ id: 3, secret: "other" }, "ann")])
+        assert.deepEqual(await list({ [name]: "x", ...foreign }), [401, "invalid-token"]);
+    }
+  });
+
+  test("a connection from a trusted proxy's address counts as proxied without any header", async (t) => {
+    for (const [proxy, status] of [
+      ["127.0.0.1", 401],
+      ["192.0.2.1", 200],
+    ] as const) {
+      const world = await startWorldForTest(t, { config: { trustedProxies: [proxy] } });
+      assert.equal((await world.get("/orders")).status, status);
+      assert.equal((await world.get("/orders", { headers: localTokenHeaders })).status, 200);
+    }
+  });
+
   test("if the market's rules version is too old to replicate `--access`, a front-end still enforces it, and warns that it applies only on this host", async (t) => {
     const world = await startWorldForTest(t, {
       rules: 5,

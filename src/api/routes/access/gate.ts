@@ -9,7 +9,14 @@ import type { RouteContext } from "../../http/route-context.ts";
 import type { AccessCopy } from "./access-copy.ts";
 import { type AddressResolver, createAddressResolver } from "./client-address.ts";
 import { Credentials, type Identity, type UnverifiedCredential, unknownKeyMessage } from "./credentials.ts";
-import { keyPermissionProblem, strangerPermissionProblem, wrongTokenProblem } from "./permissions.ts";
+import {
+  keyPermissionProblem,
+  proxiedProblem,
+  strangerPermissionProblem,
+  tokenMissingProblem,
+  wrongTokenProblem,
+} from "./permissions.ts";
+import { showsProxy } from "./proxy-signs.ts";
 import { RateLimiter, rateLimitProblem } from "./rate-limit.ts";
 
 /**
@@ -27,6 +34,34 @@ const accessUnknownProblem = problem(
 
 type AccessVerdict = Caller | Problem;
 
+/** The callers for requests that have none of this market's credentials. */
+interface Strangers {
+  readonly anonymous: Caller;
+  /** Sends a bearer token that this market did not issue. An open market refuses it only on routes that need a token. */
+  readonly withForeignToken: Caller;
+  /**
+   * Sends a JWT that is assumed to come from an API gateway, and was not verified. If the market begins to require API
+   * keys, the JWT may turn out to be a buyer's token.
+   */
+  readonly presumedGateway: Caller;
+}
+
+/** `notOperator` is the error for an operator's request in an open market. Without it, the strangers may administer. */
+function createStrangers(market: AccessCopy, notOperator: Problem | undefined): Strangers {
+  const lacks = (allow: AccessRule): Problem | undefined =>
+    strangerPermissionProblem(allow, market.kind, notOperator);
+  const refusedWith = (why: Problem): Caller => ({
+    actor: undefined,
+    market,
+    lacks: (allow) => lacks(allow) && why,
+  });
+  return {
+    anonymous: { actor: undefined, market, lacks },
+    withForeignToken: refusedWith(wrongTokenProblem),
+    presumedGateway: refusedWith(accessUnknownProblem),
+  };
+}
+
 export class AccessGate implements Gate {
   readonly refusalCounts = { "wrong-credentials": 0, "too-many-requests": 0, unknown: 0 };
   /** Whether any request has come through a proxy so far, and whether any came through a proxy that is not trusted. */
@@ -40,23 +75,10 @@ export class AccessGate implements Gate {
     strangers: new RateLimiter(),
     wrong: new RateLimiter(),
   };
-  readonly #anonymousCaller: Caller;
-  /**
-   * The caller used for a request whose bearer token was not issued by this market. An open market refuses it only on
-   * routes that need a token.
-   */
-  readonly #foreignTokenCaller: Caller;
-  /**
-   * The caller used for a request whose JWT is assumed to come from an API gateway, and was not verified. If the market
-   * begins to require API keys, the JWT may turn out to be a buyer's token.
-   */
-  readonly #presumedGatewayCaller: Caller;
+  readonly #trustsProxies: boolean;
+  readonly #directStrangers: Strangers;
+  readonly #proxiedStrangers: Strangers;
   readonly #callersByIdentity = new WeakMap<Identity, Caller>();
-  /**
-   * Whether to check the next request for headers such as `X-Forwarded-For`, which reveal a proxy in front of the
-   * market. Only one request is sampled per call of `tick`.
-   */
-  #shouldLookForProxy = true;
   #unreportedWrongCredentials = { count: 0, address: "" };
   #reportAtMs = 0;
 
@@ -64,22 +86,11 @@ export class AccessGate implements Gate {
     this.#context = context;
     this.#accessCopy = copy;
     this.#credentials = new Credentials(context);
-    this.#addressResolver = createAddressResolver(
-      readSettingValues(accessSettings, context.config).trustedProxies,
-    );
-    const lacks = (allow: AccessRule): Problem | undefined =>
-      strangerPermissionProblem(allow, copy.kind, context.hasToken);
-    this.#anonymousCaller = { actor: undefined, market: copy, lacks };
-    this.#foreignTokenCaller = {
-      actor: undefined,
-      market: copy,
-      lacks: (allow) => lacks(allow) && wrongTokenProblem,
-    };
-    this.#presumedGatewayCaller = {
-      actor: undefined,
-      market: copy,
-      lacks: (allow) => lacks(allow) && accessUnknownProblem,
-    };
+    const { trustedProxies } = readSettingValues(accessSettings, context.config);
+    this.#addressResolver = createAddressResolver(trustedProxies);
+    this.#trustsProxies = trustedProxies.length > 0;
+    this.#directStrangers = createStrangers(copy, context.hasToken ? tokenMissingProblem : undefined);
+    this.#proxiedStrangers = context.hasToken ? this.#directStrangers : createStrangers(copy, proxiedProblem);
   }
 
   get isOpen(): boolean {
@@ -89,10 +100,10 @@ export class AccessGate implements Gate {
   pass(request: RequestHead, peer: Peer, allow: AccessRule): Caller | undefined {
     if (allow.strangers === "private") {
       peer.protectFromEviction?.();
-      return this.#anonymousCaller;
+      // The request is not examined, so it gets the fewest permissions.
+      return this.#proxiedStrangers.anonymous;
     }
-    if (this.#shouldLookForProxy) this.#lookForProxy(request);
-    const caller = this.#identify(request, allow);
+    const caller = this.#identify(request, allow, this.#strangersFor(request, peer));
     if (caller === undefined || caller.lacks(allow) !== undefined) return undefined;
     this.#protectServerConnection(caller, peer);
     return this.#checkRateLimit(caller, request, peer) === undefined ? caller : undefined;
@@ -108,6 +119,7 @@ export class AccessGate implements Gate {
     const passed = this.pass(request, peer, allow);
     if (passed !== undefined) return then(passed);
     const copy = this.#accessCopy;
+    const strangers = this.#strangersFor(request, peer);
     const sinceMs = this.#context.now();
     const authorization = headerValue(request, "authorization") ?? "";
     const read = this.#credentials.parseHeader(authorization);
@@ -120,7 +132,7 @@ export class AccessGate implements Gate {
         : keyId === 0 || copy.canCheckKey(keyId, sinceMs);
     const conclude = (caller: Caller): void => {
       const lacking = caller.lacks(allow);
-      if (lacking?.reason === "invalid-token" || (caller === this.#foreignTokenCaller && !this.isOpen))
+      if (lacking?.reason === "invalid-token" || (caller === strangers.withForeignToken && !this.isOpen))
         return this.#refuseWrongCredentials(request, peer, lacking ?? wrongTokenProblem, then);
       this.#protectServerConnection(caller, peer);
       observer?.identified(caller);
@@ -134,11 +146,11 @@ export class AccessGate implements Gate {
         return then(accessUnknownProblem);
       }
       if (typeof read === "string")
-        return conclude(read === "none" ? this.#anonymousCaller : this.#foreignTokenCaller);
+        return conclude(read === "none" ? strangers.anonymous : strangers.withForeignToken);
       if (!("keyId" in read)) return conclude(this.#identityToCaller(read));
       const key = copy.key(keyId);
       if (key === undefined && read.isBuyer)
-        return conclude(isForeign() ? this.#presumedGatewayCaller : this.#foreignTokenCaller);
+        return conclude(isForeign() ? strangers.presumedGateway : strangers.withForeignToken);
       const verified =
         key === undefined
           ? Promise.resolve(unknownKeyMessage)
@@ -157,7 +169,6 @@ export class AccessGate implements Gate {
   }
 
   tick(nowMs: number): void {
-    this.#shouldLookForProxy = !this.proxiesSeen.untrustedProxy;
     if (this.#unreportedWrongCredentials.count === 0 || nowMs < this.#reportAtMs) return;
     this.#context.emit({ kind: "wrong-credentials", ...this.#unreportedWrongCredentials });
     this.#unreportedWrongCredentials = { count: 0, address: "" };
@@ -176,14 +187,14 @@ export class AccessGate implements Gate {
   /**
    * Identifies the caller synchronously. Returns undefined if that needs a read from the leader or a slow verification.
    */
-  #identify(request: RequestHead, allow: AccessRule): Caller | undefined {
+  #identify(request: RequestHead, allow: AccessRule, strangers: Strangers): Caller | undefined {
     const authorization = headerValue(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.parseHeader(authorization);
-    if (read === "none") return this.#accessCopy.isKnown ? this.#anonymousCaller : undefined;
-    if (read === "foreign") return this.isOpen ? this.#foreignTokenCaller : undefined;
+    if (read === "none") return this.#accessCopy.isKnown ? strangers.anonymous : undefined;
+    if (read === "foreign") return this.isOpen ? strangers.withForeignToken : undefined;
     if ("keyId" in read)
       return this.#isGatewayToken(read, allow)
-        ? this.#presumedGatewayCaller
+        ? strangers.presumedGateway
         : this.#tryVerifySync(authorization ?? "", read);
     const { id } = read.actor.key;
     return id === 0 || this.#accessCopy.canCheckKey(id, 0) ? this.#identityToCaller(read) : undefined;
@@ -271,14 +282,12 @@ export class AccessGate implements Gate {
     return void setTimeout(() => then(refusal), wrongCredentialsDelayMs);
   }
 
-  #lookForProxy(request: RequestHead): void {
-    this.#shouldLookForProxy = false;
-    if (
-      ["x-forwarded-for", "forwarded", "x-real-ip"].every((name) => headerValue(request, name) === undefined)
-    )
-      return;
+  /** Decides whether the request came through a proxy. Whoever reaches a proxy is not known to be the operator. */
+  #strangersFor(request: RequestHead, peer: Peer): Strangers {
+    if (!showsProxy(request))
+      return this.#addressResolver.isProxy(peer) ? this.#proxiedStrangers : this.#directStrangers;
     this.proxiesSeen.proxy = true;
-    this.proxiesSeen.untrustedProxy ||=
-      readSettingValues(accessSettings, this.#context.config).trustedProxies.length === 0;
+    this.proxiesSeen.untrustedProxy = !this.#trustsProxies;
+    return this.#proxiedStrangers;
   }
 }

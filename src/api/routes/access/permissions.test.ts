@@ -45,6 +45,7 @@ test("the permissions table in expected-permissions.md lists every route", () =>
 const accessSetups = [
   { kind: "open", hasToken: false, strangers: ["private", "shop", "open", "no token"] },
   { kind: "open", hasToken: true, strangers: ["private", "shop", "open"] },
+  { kind: "open", hasToken: false, proxy: { via: "1.1 proxy" }, strangers: ["private", "shop", "open"] },
   { kind: "shop", hasToken: false, strangers: ["private", "shop"] },
   { kind: "shop", hasToken: true, strangers: ["private", "shop"] },
   { kind: "private", hasToken: true, strangers: ["private"] },
@@ -53,8 +54,11 @@ const accessSetups = [
 // These tests run one at a time. Their markets share a thread, so one that renders a page could make another's read
 // time out.
 describe("each kind of caller may call exactly the routes that the table in expected-permissions.md allows", () => {
-  for (const { kind, hasToken, strangers } of byDepth(accessSetups.slice(3, 4), accessSetups)) {
-    test(`every route enforces its documented permissions with ${kind} access, ${hasToken ? "with" : "without"} BAZAAR_TOKEN`, async (t) => {
+  for (const { kind, hasToken, proxy, strangers } of byDepth(
+    accessSetups.filter((_, i) => i === 2 || i === 4),
+    accessSetups,
+  )) {
+    test(`every route enforces its documented permissions with ${kind} access, ${hasToken ? "with" : "without"} BAZAAR_TOKEN${proxy ? ", behind a proxy" : ""}`, async (t) => {
       const world = await startWorldForTest(t, {
         ...(hasToken && { token: "sesame" }),
         cache: 64,
@@ -91,7 +95,10 @@ describe("each kind of caller may call exactly the routes that the table in expe
           for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(
             byDepth(1, kind === "private" ? 0 : 1, 0),
           )) {
-            const response = await fetch(world.url + url, jsonRequest(row.method, headers, body));
+            const response = await fetch(
+              world.url + url,
+              jsonRequest(row.method, { ...headers, ...proxy }, body),
+            );
             await response.arrayBuffer();
             const may =
               name === "stranger" ? strangers.includes(row.strangers) : Reflect.get(row.may, name) !== "";

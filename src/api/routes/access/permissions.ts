@@ -6,9 +6,13 @@ import type { AccessKind } from "../../../market/definition/definition.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
 import { type Problem, problem } from "../../http/request/problem.ts";
 
-const tokenMissingProblem = problem(
+export const tokenMissingProblem = problem(
   "unauthorized",
   "This call needs the market's operator token (BAZAAR_TOKEN, or the file `token` in its data directory). Send it as Authorization: Bearer <token>.",
+);
+export const proxiedProblem = problem(
+  "unauthorized",
+  "This call needs a key, because the request came through a proxy or from a proxy's address (--trust-proxy). Create a key on the market's machine with `bazaar key add`, and send it as Authorization: Bearer <secret>.",
 );
 const keyMissingProblem = problem(
   "unauthorized",
@@ -31,15 +35,19 @@ const notForBuyersProblem = problem(
   "A buyer may not make this call. Make it from the shop's server, with the shop's key.",
 );
 
+/**
+ * Returns an error if a caller without credentials may not use the route. `notOperator` says why this caller may not
+ * administer an open market, and is undefined if the caller may.
+ */
 export function strangerPermissionProblem(
   { strangers, keys }: AccessRule,
   kind: AccessKind,
-  hasToken: boolean,
+  notOperator: Problem | undefined,
 ): Problem | undefined {
   if (strangers === "private" || (strangers === "shop" && kind !== "private")) return undefined;
   if (strangers === "never") return keys === "any" ? keyMissingProblem : adminKeyMissingProblem;
   if (kind !== "open") return keyMissingProblem;
-  return strangers === "tokenless" && hasToken ? tokenMissingProblem : undefined;
+  return strangers === "tokenless" ? notOperator : undefined;
 }
 
 /** Returns the error for an API key that is revoked or suspended, or undefined if the key is active. */

@@ -2,10 +2,19 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { parseItem } from "../../../client/parse.ts";
 import { parseSale } from "../../../client/parse-sales.ts";
+import { operationalRoutes } from "../../../processes/frontend/server/operations.ts";
 import type { WorldOptions } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { bodyWithLines, shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
+import { featureApis } from "../index.ts";
 import { openLiveStream } from "../live/page.test-support.ts";
-import { addKey, buyerTokenHeaders, localTokenHeaders, setAccess } from "./access.test-support.ts";
+import {
+  addKey,
+  bearer,
+  buyerTokenHeaders,
+  jsonRequest,
+  localTokenHeaders,
+  setAccess,
+} from "./access.test-support.ts";
 
 type Headers = Record<string, string>;
 
@@ -18,12 +27,18 @@ async function startShopWithHiddenItem(t: TestContext, options?: WorldOptions) {
     replica.leases.remainingMs = 600_000;
   };
   const shop = await shopFor(t, { cache: 64, prepare, ...options });
-  const variant = { quantity: 5, topic: "shoes", product: "Air" };
-  const { id } = await shop.add("Secret", { ...variant, sku: "s-1", options: { size: "1" }, hidden: true });
-  await shop.add("Plain", { ...variant, options: { size: "2" } });
+  const admin = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
+  const variant = { priceMinor: 100, quantity: 5, topic: "shoes", product: "Air" };
+  const { id } = await admin("POST /stocks", {
+    ...variant,
+    name: "Secret",
+    sku: "s-1",
+    options: { size: "1" },
+    hidden: true,
+  });
+  await admin("POST /stocks", { ...variant, name: "Plain", options: { size: "2" } });
   const buyer = await buyerTokenHeaders(await addKey(shop.world, "checkout"), "ann");
   await setAccess(shop.world, { kind: "shop", requestsPerBuyer: 0, requestsPerAddress: 0 });
-  const admin = (request: string, body?: object) => shop.ok(request, body, localTokenHeaders);
   const read = async (path: string, headers: Headers = {}) =>
     (await fetch(shop.world.url + path, { headers })).text();
   const warm = async (path: string, headers: Headers = {}) => {
@@ -223,5 +238,146 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
         (await send(request, body, localTokenHeaders)).error.message,
         /does not support this request yet/,
       );
+  });
+});
+
+const proxied = { "x-forwarded-for": "192.0.2.1" };
+
+/** The ways in which a caller of an open market lacks the right to administer it. */
+const openMarketStrangers: readonly { name: string; options: WorldOptions; headers: Headers }[] = [
+  { name: "without the market's token", options: { token: "sesame" }, headers: {} },
+  { name: "behind a proxy", options: {}, headers: proxied },
+  {
+    name: "behind a gateway that sends its own token",
+    options: {},
+    headers: { ...proxied, ...bearer("opaque") },
+  },
+];
+
+async function startOpenMarket(t: TestContext, options?: WorldOptions) {
+  const shop = await startShopWithHiddenItem(t, options);
+  await setAccess(shop.world, { kind: "open", hideSalesFigures: true });
+  await shop.admin("POST /stocks", { name: "Box", priceMinor: 1, uses: [{ name: "Secret", units: 1 }] });
+  return shop;
+}
+
+describe("strangers in an open market", () => {
+  for (const { name, options, headers } of openMarketStrangers)
+    test(`no route shows a hidden item, a sales figure or a customer to a stranger ${name}`, async (t) => {
+      const { world, id, admin, warm } = await startOpenMarket(t, options);
+      await admin("POST /stocks", { name: "Late", priceMinor: 1, quantity: 5 });
+      await admin("POST /sales", { name: "drop", items: ["Late"] });
+      await admin("PATCH /stocks/Late", { hidden: true, name: "Secret too" });
+      await admin("PATCH /stocks/Secret", { quantity: 30 });
+      const customer = "carla@example.org";
+      const { number } = await admin("POST /orders", { ...bodyWithLines({ Box: 1 }), customer });
+      await admin("POST /holds", { ...bodyWithLines({ Secret: 1 }), customer });
+      await admin("POST /waiting-list", { name: "Secret", quantity: 50, customer: `${customer}.uk` });
+      const hold = await admin("POST /holds", bodyWithLines({ Box: 1 }));
+      for (const path of ["/stocks", "/stocks/Secret", "/stocks/Box"]) await warm(path, localTokenHeaders);
+      const values: Record<string, readonly unknown[]> = {
+        ":name": [id, "Box", "Plain", "Air", "drop"],
+        ":number": [number],
+        ":id": [hold.id],
+      };
+      const lines = [{ id }, { name: "Box" }].flatMap((item) =>
+        [1, 40].map((quantity) => ({ ...item, quantity })),
+      );
+      const bodies = [
+        ...lines.flatMap((line) => [line, { lines: [line] }, { ...line, customer: "ben" }]),
+        { orders: lines.map((line) => ({ lines: [line] })) },
+        { name: "Box", quantity: 1, type: "sell" },
+        {},
+      ];
+      const hiddenThings = /Secret|"s-1"|carla|"(volume|sellVolume|unitsSold|admitted|buyers|issued)"/;
+      const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationalRoutes];
+      const answered = new Set<string>();
+      // The manual and the back office are fixed texts that name these fields. The stream never ends, and is read below.
+      for (const { method, path } of routes.filter(({ path }) => !/^\/(openapi|office|live$)/.test(path))) {
+        const parameter = /:\w+/.exec(path)?.[0] ?? "";
+        for (const value of values[parameter] ?? [""]) {
+          const url = path.replace("{items}", "stocks").replace(parameter, String(value));
+          const requests =
+            method === "GET"
+              ? ["", "", "?consistency=stale", "?format=csv"].map((query) => [query, undefined] as const)
+              : bodies.map((body) => ["", body] as const);
+          for (const [query, body] of requests) {
+            const reply = await fetch(world.url + url + query, jsonRequest(method, headers, body));
+            assert.doesNotMatch(
+              await reply.text(),
+              hiddenThings,
+              `${method} ${url}${query} ${JSON.stringify(body)}`,
+            );
+            if (reply.ok) answered.add(`${method} ${path}`);
+            if (reply.status === 401 && !path.startsWith("/holds")) break;
+          }
+        }
+      }
+      for (const route of [
+        "GET /{items}",
+        "GET /sales/:name",
+        "GET /orders/:number",
+        "POST /orders/batch",
+        "PATCH /holds/:id",
+      ])
+        assert.ok(answered.has(route), route);
+      const stream = await openLiveStream(`${world.url}/live?product=Air`, headers);
+      assert.deepEqual((await stream.next())?.items.length, 1);
+      stream.close();
+    });
+
+  for (const { name, options, headers } of openMarketStrangers.slice(0, 2))
+    test(`a stranger ${name} cannot tell a hidden item from an absent one by any write`, async (t) => {
+      const { admin, send, ok } = await startOpenMarket(t, options);
+      const hold = await ok("POST /holds", bodyWithLines({ Plain: 1 }), headers);
+      const writes: Record<string, (name: string, quantity: number) => object> = {
+        "POST /orders": (name, quantity) => ({ name, quantity }),
+        "POST /api/orders": (name, quantity) => ({ name, quantity, type: "sell" }),
+        "POST /orders/batch": (name, quantity) => ({
+          orders: [bodyWithLines({ Plain: 1, [name]: quantity })],
+        }),
+        "POST /holds": (name, quantity) => ({ name, quantity }),
+        [`PATCH /holds/${hold.id}`]: (name, quantity) => bodyWithLines({ [name]: quantity }),
+        "POST /waiting-list": (name, quantity) => ({ name, quantity, customer: "ben" }),
+      };
+      for (const [request, body] of Object.entries(writes))
+        for (const quantity of [1, 9]) {
+          const answer = async (name: string) =>
+            JSON.stringify(await send(request, body(name, quantity), headers));
+          const absent = await answer("Absent");
+          assert.match(absent, /item-not-found/, request);
+          assert.equal(await answer("Secret"), absent.replaceAll("Absent", "Secret"), request);
+        }
+      assert.equal((await admin("GET /stocks/Secret")).quantity, 5);
+    });
+
+  test("a caller who may administer an open market sees and orders hidden items without credentials", async (t) => {
+    const { ok } = await startOpenMarket(t);
+    await ok("POST /orders", { name: "Secret", quantity: 2 });
+    assert.partialDeepStrictEqual(await ok("GET /stocks/Secret"), { hidden: true, unitsSold: 2 });
+  });
+
+  test("a stranger behind a proxy gets the order's secret, is not named in the feed, and can retry by any way", async (t) => {
+    const { admin, ok } = await startOpenMarket(t);
+    const order = { name: "Plain", quantity: 1, customer: "ben" };
+    const key = { "idempotency-key": "the-first-order-of-ben" };
+    const { number, secret } = await ok("POST /orders", order, { ...proxied, ...key });
+    assert.equal((await ok(`GET /orders/${number}`, undefined, proxied)).customer, undefined);
+    assert.equal((await ok(`GET /orders/${number}?secret=${secret}`, undefined, proxied)).customer, "ben");
+    await admin("PATCH /stocks/Plain", { hidden: true });
+    for (const headers of [proxied, {}, localTokenHeaders])
+      assert.equal((await ok("POST /orders", order, { ...headers, ...key })).number, number);
+    const [placed, ...others] = await admin(`GET /orders/${number}/history`);
+    assert.deepEqual([placed.kind, placed.by, others], ["order-placed", undefined, []]);
+    const [{ data }] = await ok("POST /orders/batch", { orders: [{ name: "Box", quantity: 1 }] }, proxied);
+    assert.match(data.secret, /^[0-9a-f]{32}$/);
+  });
+
+  test("strangers can order during an upgrade, and their orders are marked once the rules know the mark", async (t) => {
+    const { ok, refused, upgrade } = await startOpenMarket(t, { rules: 15 });
+    await refused("item-not-found", "GET /stocks/Secret", undefined, proxied);
+    await ok("POST /orders", { name: "Plain", quantity: 1 }, proxied);
+    await upgrade();
+    await refused("item-not-found", "POST /orders", { name: "Secret", quantity: 1 }, proxied);
   });
 });

@@ -11,7 +11,7 @@ import type { RouteContext } from "../../http/route-context.ts";
 
 /**
  * The longest that a buyer's hold may last, in seconds, including extensions. The limit also applies to strangers if
- * the market has a token from `BAZAAR_TOKEN` or `data/token`.
+ * the market has a token from `BAZAAR_TOKEN` or `data/token`, or if their request came through a proxy.
  */
 export const buyerHoldSecondsMax = 900;
 

@@ -22,8 +22,8 @@ const termMeanings: Readonly<Record<TermName, readonly [request: string, reply?:
     "When sales end.",
   ],
   hidden: [
-    "If true, the item is hidden from buyers. It is also hidden from callers without a key, unless the market's access is `open`.",
-    "If true, buyers cannot see the item. Callers without a key cannot see it either, unless the market's access is `open`.",
+    "If true, the item is hidden from buyers. It is also hidden from callers without a key, unless they may administer the market.",
+    "If true, buyers cannot see the item. Callers without a key cannot see it either, unless they may administer the market.",
   ],
   coversBundles: [
     "If true, the item's sale dates and limits also apply to the bundles that contain it. Bundles that were bought before you set this do not count towards the limits.",

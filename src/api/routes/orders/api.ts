@@ -89,9 +89,11 @@ function showChangedOrder(
   return context.showOrder?.(state) ?? orderWithWarnings(state, position, context);
 }
 
-/** An order's secret lets its holder read the order. Without an operator token, everybody may read every order. */
-const secretOf = ({ number }: OrderRow, { hasToken, idempotencyKeys }: ViewContext): string | undefined =>
-  hasToken ? idempotencyKeys.orderSecret(number) : undefined;
+/** An order's secret lets its holder read the order. Without an operator token, only callers behind a proxy need it. */
+const secretOf = (
+  { number }: OrderRow,
+  { hasToken, isPublic, idempotencyKeys }: ViewContext,
+): string | undefined => (hasToken || isPublic ? idempotencyKeys.orderSecret(number) : undefined);
 
 export const api = featureApi({
   start: startOrderBackgroundWork,
@@ -134,7 +136,7 @@ export const api = featureApi({
       parameter: orderPathParameter,
       query: {
         secret: parameter(
-          "The `secret` from the reply that placed the order. In a market whose access is `open`, strangers can read any order. If that market has a token in `BAZAAR_TOKEN` or `data/token`, they need the order's secret to see its `customer` and `reference`. You can also send the secret in the header Order-Secret.",
+          "The `secret` from the reply that placed the order. In a market whose access is `open`, strangers can read orders. If that market has a token in `BAZAAR_TOKEN` or `data/token`, or the request came through a proxy, they need the order's secret to see its `customer` and `reference`. You can also send the secret in the header Order-Secret.",
           secret,
         ),
         ...freshnessParameters,

@@ -4,7 +4,12 @@
  */
 
 import { dialectAdvice } from "../../../api/dialects/dialect-advice.ts";
-import { allowEverybody, allowScopesOrOpenMarket, allowVisitors } from "../../../api/http/request/caller.ts";
+import {
+  allowEverybody,
+  allowScopesOrOpenMarket,
+  allowStaff,
+  allowVisitors,
+} from "../../../api/http/request/caller.ts";
 import { headerValue } from "../../../api/http/request/header-value.ts";
 import {
   type NodeHttpContext,
@@ -214,12 +219,15 @@ export const operationalRoutes: readonly Route<OperationalRouteServices>[] = [
     },
   }),
   route("GET /metrics", {
-    summary: "Get the metrics of all processes, in the Prometheus text format.",
+    summary:
+      "Get the metrics of all processes, in the Prometheus text format. They count orders and admissions, so a caller from whom the sales figures are hidden cannot get them.",
     allow: allowScopesOrOpenMarket("read"),
     reply: { "text/plain": string },
     errors: ["unavailable"],
     handle({ http }, { supervisor }: OperationalRouteServices) {
-      supervisor.metrics().then(
+      const lacking = http.caller.market?.hidesFigures ? http.caller.lacks(allowStaff) : undefined;
+      if (lacking !== undefined) return respondProblem(http, lacking);
+      return void supervisor.metrics().then(
         (processes) => respond(http, 200, renderMetrics(processes), [], metricsContentType),
         () => respondProblem(http, supervisorUnavailableProblem),
       );

@@ -397,7 +397,7 @@ export const placedOrderReply = namedSchema(
       ),
       returns: array(orderReturnSchema),
       secret: describe(
-        "A secret for reading this order with `GET /orders/{number}`. In a market with `open` access, callers without a key can read any order, but need its secret to see its `customer` and `reference`. The field is present only if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`.",
+        "A secret for reading this order with `GET /orders/{number}`. In a market with `open` access, callers without a key can read an order, but need its secret to see its `customer` and `reference`. The field is present if the market's token is set, in the variable `BAZAAR_TOKEN` or the file `data/token`, or if the request came through a proxy without a key.",
         secret,
       ),
     },

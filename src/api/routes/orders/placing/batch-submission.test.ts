@@ -41,6 +41,7 @@ test("each retry of a timed-out batch of orders gets further than the previous a
       orders as never,
       batch,
       undefined,
+      context as never,
     );
     await submission.run();
     assert.equal(submission.statuses.filter(({ position }) => position !== undefined).length, decided);

@@ -12,7 +12,7 @@ import type { CommandObservers } from "../../../../protocol/request-events.ts";
 import { notSubmitted, renderProblem } from "../../../http/request/problem.ts";
 import type { AdmittedBatch } from "../../../http/services/batch-scheduler.ts";
 import type { SubmissionCallback } from "../../../http/services/replica-client.ts";
-import type { ChangeContext } from "../../../http/writes/change-context.ts";
+import type { ChangeContext, ViewContext } from "../../../http/writes/change-context.ts";
 import {
   type ChangeResult,
   type ChangeStatus,
@@ -25,6 +25,7 @@ import { BatchReply } from "./batch-reply.ts";
 
 export class BatchSubmission {
   readonly #context: ChangeContext;
+  readonly #viewContext: ViewContext;
   readonly #identity: RequestIdentity;
   readonly #orders: EncodedOrders;
   readonly #admittedBatch: AdmittedBatch;
@@ -55,7 +56,9 @@ export class BatchSubmission {
     orders: EncodedOrders,
     batch: AdmittedBatch,
     by: Actor | undefined,
+    viewContext: ViewContext,
   ) {
+    this.#viewContext = viewContext;
     this.#actor = by;
     this.#context = context;
     this.#identity = identity;
@@ -128,7 +131,7 @@ export class BatchSubmission {
     if (number !== undefined) this.orderNumbers?.push(number);
     // Keep only the status, and not the order object: with a hundred lines, the object is larger than its JSON.
     const status = position === undefined ? { replayed } : { position, replayed };
-    this.#recordResult(place, status, renderResult(this.#context, result));
+    this.#recordResult(place, status, renderResult(this.#viewContext, result));
   }
 
   #recordResult(place: number, status: ChangeStatus, json: string): void {

@@ -30,6 +30,7 @@ import {
   type RequestIdentity,
   whenIdempotencyKeyReadable,
 } from "../../../http/writes/request-identity.ts";
+import { viewContextForCaller } from "../../../http/writes/submit-change.ts";
 import { withAdmission } from "../../waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";
@@ -82,6 +83,7 @@ export function placeBatch(call: Call): void {
       orders,
       admitted,
       actorForCommands(context, http),
+      viewContextForCaller(context, http),
     );
     submission.orderNumbers = http.logged?.startOrderList();
     submission.observers = http.logged?.observers;

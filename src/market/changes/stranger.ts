@@ -1,0 +1,18 @@
+/**
+ * Marks the commands of a stranger: a caller without credentials who may not administer the market. Only the front-end
+ * can tell, because that depends on its operator token and on how the request arrived. The rules then decide what the
+ * stranger may have, because an item can be hidden while the command is under way.
+ *
+ * The mark is an actor that names nobody. It is not recorded in the feed, and is not part of a retry's hash. A caller
+ * without credentials who may administer the market sends no actor, or one with a note.
+ */
+import type { Actor } from "./actor.ts";
+
+export const strangerActor: Actor = {};
+
+export const isStranger = (actor: Actor | undefined): boolean =>
+  actor !== undefined && (actor.key ?? actor.buyer ?? actor.note ?? actor.carriedFrom) === undefined;
+
+/** Whether hidden items are hidden from the command's sender. */
+export const isBuyerOrStranger = (actor: Actor | undefined): boolean =>
+  actor?.buyer !== undefined || isStranger(actor);
