@@ -105,7 +105,7 @@ test("the default of --log-segment equals the write-ahead log's default segment 
 test("operands and flags may appear in any order on the command line", async () => {
   const parsed = await parse(["kill", "--stay-down", "order-3", "--data", "x"]);
   assert.deepEqual(parsed.operands, ["order-3"]);
-  assert.deepEqual(parsed.flags, { "stay-down": true, data: "x" });
+  assert.deepEqual(parsed.flags, { "stay-down": true, "real-shop": false, data: "x" });
 });
 
 test("a flag with a missing, empty, repeated or out-of-range value is refused", async () => {

@@ -319,7 +319,8 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     assert.match(await exported(), /,local,,,'=broken\r\n/);
     for (let after: string | undefined = "0"; after !== undefined; )
       after = (
-        (await world.post("/customers/forget", { customer: "ann", after }, localTokenHeaders)).body.data as {
+        (await world.post("/customers/forget", { customer: "ann", after, force: true }, localTokenHeaders))
+          .body.data as {
           next?: string;
         }
       ).next;

@@ -268,7 +268,7 @@ describe("strangers in an open market", () => {
       await admin("POST /stocks", { name: "Late", priceMinor: 1, quantity: 5 });
       await admin("POST /sales", { name: "drop", items: ["Late"] });
       await admin("PATCH /stocks/Late", { hidden: true, name: "Secret too" });
-      await admin("PATCH /stocks/Secret", { quantity: 30 });
+      await admin("PATCH /stocks/Secret", { delta: 25 });
       const customer = "carla@example.org";
       const { number } = await admin("POST /orders", { ...bodyWithLines({ Box: 1 }), customer });
       await admin("POST /holds", { ...bodyWithLines({ Secret: 1 }), customer });
