@@ -127,5 +127,10 @@ export const wordSearchSince = 14;
 /** From this version, replicas tell each other who holds a cache lease, and a new leader asks those holders to surrender. */
 export const surrendersSince = 15;
 
-/** The rules of release 2.0. Each rule set says what it changes at this version. */
+/**
+ * From this version:
+ * - A market's definition can state its access, which then holds from the first log entry.
+ * - Hidden items are hidden from the strangers of an open market.
+ * - An erasure can be refused while an order is unshipped or a refund unpaid.
+ */
 export const safeDefaultsSince = 16;

@@ -2,12 +2,10 @@
  * Keeps simulated buyers and faults out of a *real shop*: a market that requires keys, or that was not made from a
  * built-in definition. A published protocol is none. The commands call these checks unless they have `--real-shop`.
  */
-import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { type CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
-import { readTextFile } from "../../lib/files/text-file.ts";
-import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
+import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
 import type { ControlRequest } from "../../processes/supervisor/control/control.ts";
+import { readAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 
 const reasons = { keys: "requires keys", own: "is not a built-in market" } as const;
@@ -32,10 +30,8 @@ export function refuseRealShopIn(directory: string, harm: keyof typeof harms): v
   const cluster = readClusterFile(directory);
   if (cluster === undefined || (cluster.kind === "valid" && cluster.file.engine === "course")) return;
   const market = cluster.kind === "valid" ? cluster.file.market : undefined;
-  if (market === undefined || !isDeepStrictEqual(market, builtinMarkets.get(market.name)))
-    throw realShopFailure(directory, "own", harm);
-  const access = readTextFile(join(directory, "access"))?.trim() ?? "open";
-  if (access !== "open") throw realShopFailure(directory, "keys", harm);
+  if (market === undefined || !isBuiltinMarket(market)) throw realShopFailure(directory, "own", harm);
+  if ((readAccessFile(directory) ?? "open") !== "open") throw realShopFailure(directory, "keys", harm);
 }
 
 /** Whether the request causes a fault. `slow NAME 0` ends one. */
