@@ -92,28 +92,11 @@ test("the container image is built with the same files of deploy/ as the npm pac
   );
 });
 
-test("every page and anchor of the released manual still exists", () => {
-  // Each line has a page's path, and then its anchors.
-  const released = readRepositoryFile("test/frozen/manual.txt")
-    .trimEnd()
-    .split("\n")
-    .flatMap((line) => {
-      const [path = "", ...anchors] = line.split(" ");
-      return [path, ...anchors.map((anchor) => `${path}#${anchor}`)];
-    });
-  assert.deepEqual(
-    released.filter((address) => !addressExists(address)),
-    [],
-  );
-});
-
 test("every page and anchor that a message, a comment or a configuration file names exists", () => {
   const patterns = ["{bin,src,lab,published,deploy,examples}/**", "docs/*.{yml,json}"];
   const named = globSync(patterns, { cwd: root, withFileTypes: true })
     .filter((entry) => entry.isFile() && !entry.name.includes(".test"))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
-    // This file redirects the addresses of pages that no longer exist.
-    .filter((file) => file !== "src/ui/manual/html-pages.ts")
     .flatMap((file) =>
       Array.from(readRepositoryFile(file).matchAll(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g), ([address]) => ({
         file,

@@ -58,10 +58,6 @@ const anchorOf = (route: string): string =>
 
 const linkToRoute = (route: string): string => `[${inlineCode(route)}](#${anchorOf(route)})`;
 
-/** Released manuals call the items `stocks`. This keeps the links to those sections working. */
-const releasedAnchor = (route: string): string =>
-  route.includes(" /items") ? `<a id="${anchorOf(route.replace("items", "stocks"))}"></a>` : "";
-
 /** Resolves the members of a `oneOf` union to their schemas, keyed by schema name. */
 function resolveUnionMembers(union: Schema | undefined): ReadonlyMap<string, Schema> {
   const names = present(union?.oneOf, "a union").map(({ $ref = "" }) => schemaNameOf($ref));
@@ -166,7 +162,7 @@ function describeRequest(
   const own = query.filter((parameter) => !freshnessParameters.includes(parameter.name));
   return [
     `### ${inlineCode(name)}`,
-    releasedAnchor(name) + toMarkdown(summary),
+    toMarkdown(summary),
     ...accessAndExample,
     own.length < query.length
       ? "With the parameters `consistency` and `atLeast`, you can choose [how fresh the reply must be](../api.md#how-fresh-is-a-read)."

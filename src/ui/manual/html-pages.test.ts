@@ -149,14 +149,3 @@ test("a visitor without an API key sees the manual but no processes with `--acce
   for (const path of ["/", "/docs/client.md", "/search.html?q=key"])
     assert.equal((await fetchAsBrowser(hidden.url + path)).status, 401, path);
 });
-
-test("the old URL of a moved manual page redirects to the page that now has its content", async () => {
-  for (const [path, heading] of [
-    ["/HACKING.md", /id="add-a-feature"/],
-    ["/docs/design/code-layers.md", /id="the-source-tree"/],
-  ] as const) {
-    const old = await fetchAsBrowser(path);
-    const [, target = ""] = /"refresh" content="0; url=([^"]+)"/.exec(await old.text()) ?? [];
-    assert.match(await (await fetchAsBrowser(new URL(target, old.url).href)).text(), heading);
-  }
-});

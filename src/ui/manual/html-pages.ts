@@ -25,18 +25,6 @@ export interface StartPageData {
   readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
 }
 
-/** Redirects from URLs that earlier releases of the manual had, to the pages that now have their content. */
-const movedPages: ReadonlyMap<string, string> = new Map([
-  ["/HACKING.md", "CONTRIBUTING.md"],
-  ["/docs/design/code-layers.md", "../../ARCHITECTURE.md#the-source-tree"],
-]);
-
-function renderRedirectPage(target: string): Page {
-  const html = `<!doctype html><html lang="en"><title>Moved · Bazaar</title>
-<meta http-equiv="refresh" content="0; url=${target}"><p>This page has ${renderLink(target, "moved")}.</p></html>`;
-  return { html, policy: pagePolicy };
-}
-
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /**
@@ -77,8 +65,6 @@ export function createHtmlPages(render = renderInThread): HtmlPages {
         // page, but a browser would resolve relative links differently on the two.
         return { html: await renderStartPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
       }
-      const target = movedPages.get(path);
-      if (target !== undefined) return renderRedirectPage(target);
       return /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
     },
     referencePage,

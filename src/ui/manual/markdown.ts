@@ -36,7 +36,7 @@ function headingAnchor(heading: string): string {
 
 /**
  * Renders raw HTML found in Markdown. `<details>` and `<summary>` are kept, because the lessons hide their answers with
- * them, and so are anchors, which keep old addresses working. Comments are removed, and all other HTML is escaped.
+ * them, and so are anchors, which let a link point into a section. Comments are removed, and all other HTML is escaped.
  */
 function sanitizeRawHtml(source: string): string {
   if (/^<!--(?:(?!-->).)*-->\s*$/s.test(source)) return "";
