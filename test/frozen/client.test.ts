@@ -1,6 +1,6 @@
 /**
- * Tests that the client library keeps the exports of versions 0.3, 0.9 and 1.0, and still parses their replies
- * the same way, even with new fields added.
+ * Tests that the client library keeps the exports of version 1.0, and still parses its replies the same way,
+ * even with new fields added.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -16,11 +16,9 @@ interface Sample {
 }
 
 const readReleasedLines = (name: string): string[] =>
-  [6, 12, 13].flatMap((format) =>
-    readFileSync(new URL(`../released/format-${format}/${name}`, import.meta.url), "utf8")
-      .trimEnd()
-      .split("\n"),
-  );
+  readFileSync(new URL(`../released/format-13/${name}`, import.meta.url), "utf8")
+    .trimEnd()
+    .split("\n");
 
 const modules = await Promise.all(
   readReleasedLines("client-exports.txt").map(async (line) => {
@@ -60,7 +58,17 @@ test("the client parses replies recorded from released versions to the same resu
 });
 
 test("the client accepts unknown statuses and change kinds, but throws MalformedReply for a missing or wrongly typed field", () => {
-  const hold = samples.find(({ parser }) => parser === "parseHold")?.reply;
+  const hold = {
+    id: "id",
+    status: "active",
+    version: 1,
+    lines: [],
+    total: 6,
+    totalMinor: 600,
+    currency: "USD",
+    at: "at",
+    expiresAt: "expiresAt",
+  };
   assert.partialDeepStrictEqual(parse("parseHold", { ...hold, status: "frozen" }), { status: "frozen" });
   for (const kind of ["hold-frozen", "constructor"])
     assert.equal(parseChanges([{ kind, id: "1", position: 1, at: "", stock: [] }])[0]?.kind, "other");

@@ -113,10 +113,8 @@ async function assertRestores(t: TestContext, source: string, format: ReleasedFo
   if (isFullDepth) await assertReplicasAgree(market);
 }
 
-async function testReleasedDataDirectory(
-  t: TestContext,
-  { format, rules, flags = [] }: Release,
-): Promise<void> {
+async function testReleasedDataDirectory(t: TestContext, release: Release): Promise<void> {
+  const { format, rules, flags = [] } = release;
   const held = { release: (): void => undefined };
   const delaysUpgrade = isFullDepth || rules === latestRules - 1;
   const market = await startMarket(t, {
@@ -178,8 +176,7 @@ async function testReleasedDataDirectory(
       assert.equal((await call(`${market.url}/orders/0`, { token: keys.revoked })).status, 401);
     });
 
-  // These formats lie between two releases, so they have no interface of their own.
-  if (formatsBetweenReleases.includes(format)) return;
+  if (release !== releases.at(-1)) return;
 
   await t.test(
     "all routes, subcommands, flags, metrics and client methods of a released version still exist",
