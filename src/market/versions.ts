@@ -134,3 +134,9 @@ export const surrendersSince = 15;
  * - An erasure can be refused while an order is unshipped or a refund unpaid.
  */
 export const safeDefaultsSince = 16;
+
+/**
+ * The oldest rules under which a market serves requests: those of the previous release. Older rules only replay stored
+ * commands. A market that has them adopts this version first (processes/replica/rules-upgrade.ts).
+ */
+export const oldestServedRules = 15;

@@ -12,7 +12,6 @@ import type { Machine } from "../machines/machine.ts";
 import { cutFromEngine } from "../modules/engine.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
-import { isOld } from "./rolling-upgrade.ts";
 
 /**
  * The file system calls that a fault can make fail. `fdatasync`, the most frequent call, is listed twice to make it
@@ -373,8 +372,8 @@ export class MarketFaults {
     const end = (): void => {
       if (machine.generation === generation) nemesis.kill(machine);
     };
-    // A real process hands over first, unless the whole market stops, or it is of release 0.9.
-    const handsOver = schedule.chance(handOverChance) && !isOld(machine);
+    // A real process hands over first, unless the whole market stops.
+    const handsOver = schedule.chance(handOverChance);
     const stop = async (): Promise<void> => {
       if (handsOver) await running.handOver?.();
       await running.stop();

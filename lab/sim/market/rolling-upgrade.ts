@@ -1,22 +1,17 @@
 /**
- * Mixed versions. Every process first acts as release 0.9, so the market is founded under that release's rules. Then
- * the processes restart one by one as the current release, amid the other faults, and the market adopts the new rules.
- *
- * An old process runs today's code. It only announces the old rules, and does not hand over when it stops. The run
- * fails if it sends or receives a frame that 0.9 cannot read.
+ * Mixed versions. Every process first acts as the previous release. Then the processes restart one by one as the
+ * current release, amid the other faults, and the market adopts the new rules. An old process runs today's code, and
+ * only announces the old rules.
  */
 import { latestRules } from "../../../src/app/schema.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
-import { surrendersSince } from "../../../src/market/versions.ts";
+import { oldestServedRules } from "../../../src/market/versions.ts";
 import type { Fault, Nemesis } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
 import { olderRulesByMachine } from "../modules/known-rules.ts";
-import { watchFrames } from "../modules/net.ts";
 import type { SimCluster } from "./cluster.ts";
 
-export const oldRules = surrendersSince - 1;
-/** The vote and the append with a roster, the request to surrender, and the surrender. */
-const newFrameKinds: readonly number[] = [44, 45, 83, 84];
+export const oldRules = oldestServedRules;
 const upgradeShare = 0.2;
 const upgradeSalt = 0x75_706772;
 
@@ -34,12 +29,6 @@ export class RollingUpgrade {
     cluster.beforeStart = (machine) => {
       if (this.#installed.delete(machine)) olderRulesByMachine.delete(machine);
     };
-    watchFrames((from, to, kind) => {
-      const old = newFrameKinds.includes(kind) ? [from, to].find(isOld) : undefined;
-      if (old === undefined) return;
-      const message = `${from.name} sent ${to.name} a frame of kind ${kind}, which release 0.9 on ${old.name} does not know`;
-      cluster.schedule.fail(new Error(message));
-    });
   }
 
   /** Upgrades one process after another, in a drawn order, until the faults end. */
@@ -82,4 +71,4 @@ export class RollingUpgrade {
   }
 }
 
-export const isOld = (machine: Machine): boolean => olderRulesByMachine.has(machine);
+const isOld = (machine: Machine): boolean => olderRulesByMachine.has(machine);

@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { after, before, describe, test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { within } from "../../lib/waiting.ts";
+import { oldestServedRules } from "../../market/versions.ts";
 import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import { startFrontend } from "./main.ts";
 import type { FakeReplica } from "./test-support/fake-replica.test-support.ts";
@@ -150,6 +151,34 @@ describe("during a failover", () => {
     );
     assert.equal((await post(`${world.url}/orders`, { name: "FishCo", quantity: 1 })).status, 200);
   });
+});
+
+test("a front-end says that it is starting, and sends nothing, until the market has adopted rules that are served", async (t) => {
+  const world = await startWorld({
+    rules: oldestServedRules - 1,
+    starting: async ({ get, post }, [replica = assert.fail("no replica")]) => {
+      // A malformed query reaches no replica. It gets 400 until the front-end has heard of the rules.
+      while ((await get("/stocks?x=1")).status !== 503);
+      const order = { name: "FishCo", quantity: 1 };
+      for (const { status, body } of [
+        await get("/stocks/FishCo"),
+        await get("/stocks?consistency=stale"),
+        await get("/orders"),
+        await get("/readyz"),
+        await post("/orders", order),
+        await post("/orders", order, { "idempotency-key": "the-first-order" }),
+      ]) {
+        assert.equal(status, 503);
+        assert.match(body.error?.message ?? "", /is starting/);
+      }
+      assert.equal((await get("/livez")).status, 200);
+      assert.deepEqual([replica.submissions, replica.questions], [0, 0]);
+      replica.market.adoptLatestRules();
+      replica.lead(1, 1, true);
+    },
+  });
+  t.after(() => world.close());
+  assert.equal((await world.post("/orders", { name: "FishCo", quantity: 1 })).status, 200);
 });
 
 test("a front-end fails to start with a clear error if its port is in use", async () => {

@@ -26,6 +26,7 @@ import type { HttpListener } from "./connections/http-listener.ts";
 import { Exports } from "./exports/exports.ts";
 import { type MarketServices, startMarketServices } from "./market-services.ts";
 import { PageRenderer } from "./pages/page-renderer.ts";
+import { closedWhileStarting } from "./server/closed-while-starting.ts";
 import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
 import { answerUnknownPath, type OperationalRouteServices, operationalRoutes } from "./server/operations.ts";
@@ -224,9 +225,12 @@ function serveHttp(
   const { leased } = frontend.items;
   const { renderer, metrics } = routeContext;
   const operations = createOperationalRouteServices(frontend, dialect);
-  const routes = [...features, { routes: operationalRoutes, part: operations }].flatMap(({ routes, part }) =>
-    routes.map((route) => bindRoute(route, resource, routeContext, part)),
-  );
+  const routes = [
+    ...features
+      .flatMap(({ routes, part }) => routes.map((route) => bindRoute(route, resource, routeContext, part)))
+      .map((route) => closedWhileStarting(route, routeContext)),
+    ...operationalRoutes.map((route) => bindRoute(route, resource, routeContext, operations)),
+  ];
   return openHttpServer({
     address: config.listen,
     keptSocket,

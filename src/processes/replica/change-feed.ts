@@ -7,7 +7,7 @@ import { latestRules } from "../../app/schema.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { preEncodedFrame } from "../../lib/net/frame.ts";
 import type { LogIndex } from "../../lib/units.ts";
-import { allItems, isBootstrapped, type Market } from "../../market/state/market.ts";
+import { allItems, type Market } from "../../market/state/market.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { encodeRows } from "../../protocol/reads/pages.ts";
@@ -16,6 +16,7 @@ import { serviceFrames } from "../../protocol/service.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import type { CatalogLink } from "./catalog-link.ts";
 import type { LeaseTable } from "./lease-table.ts";
+import { isServable } from "./rules-upgrade.ts";
 
 const preEncodedChangeFrame = preEncodedFrame(serviceFrames.change);
 
@@ -36,7 +37,7 @@ export interface ChangeFeedOwner {
 export class ChangeFeed {
   readonly #owner: ChangeFeedOwner;
   readonly #catalogs = new Set<CatalogLink>();
-  /** Catalogs that wait until the market has all of its initial items. */
+  /** Catalogs that wait until the market can serve. */
   readonly #waitingCatalogs = new Set<CatalogLink>();
   /** The buffer in which every change is encoded. */
   readonly #encodeBuffer = new ByteWriter(4_096);
@@ -46,12 +47,12 @@ export class ChangeFeed {
   }
 
   /**
-   * Subscribes a catalog to the feed: sends it all current items, and then every change. If the market still lacks some
-   * initial items, sending begins once it has them all.
+   * Subscribes a catalog to the feed: sends it all current items, and then every change. If the market cannot serve
+   * yet, sending begins once it can.
    */
   follow(link: CatalogLink): void {
     const { market, applied } = this.#owner;
-    if (!isBootstrapped(market)) {
+    if (!isServable(market)) {
       this.#waitingCatalogs.add(link);
       return;
     }
@@ -77,9 +78,9 @@ export class ChangeFeed {
     return canEnforce;
   }
 
-  /** Starts the feed for the catalogs that were waiting for the market to have all its initial items. */
+  /** Starts the feed for the catalogs that were waiting until the market can serve. */
   #startWaitingCatalogs(): void {
-    if (this.#waitingCatalogs.size === 0 || !isBootstrapped(this.#owner.market)) return;
+    if (this.#waitingCatalogs.size === 0 || !isServable(this.#owner.market)) return;
     const waiting = [...this.#waitingCatalogs];
     this.#waitingCatalogs.clear();
     for (const link of waiting) this.follow(link);

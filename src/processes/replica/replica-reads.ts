@@ -17,7 +17,7 @@ import { orderNumber, type Position, position as toPosition } from "../../lib/un
 import { changesAsOf } from "../../market/changes/order-changes.ts";
 import { lookUpByCleanName } from "../../market/items/item-table.ts";
 import { reportAsAsked, revenueReport } from "../../market/revenue/revenue-report.ts";
-import { type Item, isBootstrapped, itemRow, type Market } from "../../market/state/market.ts";
+import { type Item, itemRow, type Market } from "../../market/state/market.ts";
 import { hasOrder } from "../../market/state/order-numbers.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderStateRow } from "../../market/tables/rows.ts";
@@ -30,6 +30,7 @@ import { requestTimeouts } from "../../protocol/request-deadlines.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import { buildOrderFilter } from "./order-filter.ts";
+import { isServable } from "./rules-upgrade.ts";
 
 export interface ReplicaReadContext {
   readonly market: Market;
@@ -54,11 +55,9 @@ export function runQuery(
   query: Query,
 ): Page | Promise<Page> | ListTask {
   const { position } = market;
-  // Refuse reads until the market has all its initial items, because "not found" could be wrong before then.
-  if (!isBootstrapped(market))
-    return Promise.reject(
-      new OperatingFailure("unavailable", "The market is still loading its initial items."),
-    );
+  // "Not found" could be wrong while initial items are missing, and front-ends know nothing of older rules.
+  if (!isServable(market))
+    return Promise.reject(new OperatingFailure("unavailable", "The market is still starting."));
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":

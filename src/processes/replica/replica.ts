@@ -23,7 +23,7 @@ import { listQueryTimeSlices } from "../../lib/pacing.ts";
 import type { LogIndex, Position, ReplicaId, Term } from "../../lib/units.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
-import { integritySince, surrendersSince } from "../../market/versions.ts";
+import { surrendersSince } from "../../market/versions.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
@@ -54,7 +54,7 @@ import { LeaderTerm } from "./leader-term.ts";
 import { LeaseTable, type LeaseTableOwner } from "./lease-table.ts";
 import { Proposals } from "./proposals.ts";
 import { type ReplicaReadContext, runQuery } from "./replica-reads.ts";
-import { RulesUpgrade } from "./rules-upgrade.ts";
+import { isServable, RulesUpgrade } from "./rules-upgrade.ts";
 
 /** The leader appends a tick command at this interval, by its monotonic clock. */
 const tickMs = 1_000;
@@ -326,7 +326,7 @@ export class Replica {
    */
   submit(link: FrontendLink, submissions: readonly Submission[]): void {
     const traced = link.traced.splice(0);
-    if (this.#appendableTerm() === undefined || !this.serves(link)) {
+    if (!this.#acceptsSubmissions || !this.serves(link)) {
       for (const { correlationId } of submissions)
         link.fail(correlationId, this.serves(link) ? "not-leader" : "unavailable");
       return;
@@ -424,6 +424,10 @@ export class Replica {
     return established && isBootstrapped(this.#market) ? term : undefined;
   }
 
+  get #acceptsSubmissions(): boolean {
+    return this.#appendableTerm() !== undefined && isServable(this.#market);
+  }
+
   #leadershipNotice(): LeadershipNotice {
     const { term, leader } = this.#log.leadership;
     const { rules, earlierKeysUntil, ticks } = this.#market;
@@ -432,7 +436,7 @@ export class Replica {
     return {
       term,
       leader,
-      leading: this.#appendableTerm() !== undefined,
+      leading: this.#acceptsSubmissions,
       rules: { version: rules.version, earlierKeys },
       protocol: latestProtocol,
       ...((hasWork || stalled) && { hasWork }),
@@ -489,6 +493,7 @@ export class Replica {
         this.pace.endPause();
         this.#bootstrapper = this.#createBootstrapper(leaderTerm);
         this.#bootstrapper.proceed();
+        this.#rulesUpgrade.proposeOldestServed();
         this.#sendLeadershipNotice();
       },
       (error) => {
@@ -538,16 +543,9 @@ export class Replica {
     });
   }
 
-  /**
-   * Whether the replicated log may switch to its idle mode (quiesce). Nothing must have changed for several ticks, and
-   * the rules version must be new enough that every replica supports that mode.
-   */
+  /** Whether the replicated log may switch to its idle mode (quiesce), because nothing has changed for several ticks. */
   get #isIdle(): boolean {
-    return (
-      this.#idleTicks >= idleAfterTicks &&
-      this.#log.quiesce !== undefined &&
-      this.#market.rules.version >= integritySince
-    );
+    return this.#idleTicks >= idleAfterTicks && this.#log.quiesce !== undefined;
   }
 
   #tick(): void {
@@ -564,6 +562,7 @@ export class Replica {
     // check for that. A check that cannot reach a majority is repeated at the next tick.
     if ((highestPosition?.get() ?? 0) > this.#market.position)
       this.#checkForLostEntries().catch(ignoreOperatingFailure);
+    this.#rulesUpgrade.proposeOldestServed();
     // The previous leader may have appended a tick a moment ago. Another tick so soon would make holds expire early.
     if (performance.now() - (this.#leaderTerm?.startedMs ?? 0) < tickMs) return;
     this.#propose({ kind: "tick" });
@@ -667,6 +666,7 @@ export class Replica {
     if (proposed !== undefined && this.#isIdle) this.#log.quiesce?.();
     this.feed.publish(index, items);
     this.#bootstrapper?.proceed();
+    if (!this.#lastAnnouncement.bootstrapped) this.#rulesUpgrade.proposeOldestServed();
     this.#announceIfChanged();
   }
 

@@ -5,12 +5,17 @@ import { goods } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
 import { emptyMarket, encodeBatch, encodeCommand, latestRules, rulesOf } from "../../app/schema.ts";
 import { Listener } from "../../lib/net/listener.ts";
-import { logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
+import { frontendId, logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
 import { bootstrapCommand } from "../../market/core/bootstrap.ts";
+import { oldestServedRules } from "../../market/versions.ts";
+import { serviceFrames } from "../../protocol/service.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
 import { copierHello, openSource, sampleStoreWith } from "../../storage/state-copy/copy.test-support.ts";
 import { queryLowestRulesVersion } from "../../storage/state-copy/copy-client.ts";
 import { openMemoryStore } from "../../storage/store/memory-store.ts";
+import { CatalogLink } from "./catalog-link.ts";
+import { FakeConnection } from "./fake-connection.test-support.ts";
+import { FrontendLink } from "./frontend-link.ts";
 import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 
@@ -114,12 +119,12 @@ test("`queryLowestRulesVersion` returns the lowest version that the replicas sup
   );
 });
 
-/** Creates a log with a market at rules version 1, and a function that starts replicas on it. */
-function createRulesVersion1Group(t: TestContext) {
+/** Creates a log with a market of these rules, and a function that starts replicas on it. */
+function createGroup(t: TestContext, rules: number, definition = goods) {
   const logs = new MemoryLogGroup();
   const bootstrapper = logs.join(replicaId(9));
   logs.elect(replicaId(9));
-  const found: Command = { kind: "found", rules: 1, definition: goods };
+  const found = bootstrapCommand(rules, definition, undefined, 1);
   bootstrapper.append(encodeBatch(1_000, [encodeCommand(found)]), bootstrapper.leadership.term, 0);
   const start = (id: ReplicaId) => {
     const questions: PromiseWithResolvers<number>[] = [];
@@ -136,20 +141,20 @@ function createRulesVersion1Group(t: TestContext) {
         questions.push(question);
         return question.promise;
       },
-      bootstrapCommands: async (there) => bootstrapCommand(latestRules, goods, there),
+      bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
       wallClock: () => 1_000,
       onFatal: (error) => assert.fail(`${error}`),
       onApplied: () => {},
     });
     t.after(() => replica.close());
-    return { market, questions };
+    return { replica, market, questions };
   };
   return { logs, start };
 }
 
 test("a leader that is deposed while checking rules versions proposes nothing, and the next leader completes the upgrade", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
-  const { logs, start } = createRulesVersion1Group(t);
+  const { logs, start } = createGroup(t, oldestServedRules);
   const [one, two] = [start(replicaId(1)), start(replicaId(2))];
   const ticksUntil = async (isSo: () => boolean): Promise<void> => {
     while (!isSo()) {
@@ -164,8 +169,43 @@ test("a leader that is deposed while checking rules versions proposes nothing, a
   await ticksUntil(() => two.questions.length > 0);
   const { position } = two.market;
   await ticksUntil(() => one.market.position > position && two.market.position > position);
-  assert.deepEqual([one.market.rules.version, two.market.rules.version], [1, 1]);
+  assert.deepEqual(
+    [one.market.rules.version, two.market.rules.version],
+    [oldestServedRules, oldestServedRules],
+  );
   two.questions[0]?.resolve(latestRules);
   await ticksUntil(() => [one, two].every(({ market }) => market.rules.version === latestRules));
   assert.equal(one.questions.length, 1);
 });
+
+for (const rules of [1, 9, oldestServedRules - 1])
+  test(`a market of rules ${rules} serves nothing until it has adopted the oldest served rules, for which it asks no peer`, async (t) => {
+    // No tick comes, so the adoption cannot depend on one.
+    t.mock.timers.enable({ apis: ["setInterval"] });
+    const { logs, start } = createGroup(t, rules);
+    const { replica, market, questions } = start(replicaId(1));
+    while (market.position === 0) await turn();
+    const [frontend, catalog] = [new FakeConnection(), new FakeConnection()];
+    const link = new FrontendLink("frontend-1", frontendId(1), frontend.asConnection());
+    replica.join(link);
+    replica.feed.follow(new CatalogLink(catalog.asConnection()));
+    let correlationId = 0;
+    logs.elect(replicaId(1));
+    while (market.rules.version === rules) {
+      correlationId++;
+      replica.submit(link, [{ correlationId, command: encodeCommand({ kind: "open-session" }) }]);
+      replica.read(link, [{ correlationId, freshness: { kind: "stale" }, query: { kind: "position" } }]);
+      assert.deepEqual(catalog.sent(serviceFrames.feedItems), []);
+      await turn();
+    }
+    const notice = await frontend.first(serviceFrames.leadership, ({ leading }) => leading);
+    assert.equal(notice.rules?.version, oldestServedRules);
+    assert.equal((await catalog.first(serviceFrames.feedItems)).position, market.position);
+    await turn();
+    const kindsOf = (frames: readonly (readonly { kind: string }[])[]) =>
+      frames.flat().map(({ kind }) => kind);
+    const refusals = Array(correlationId).fill("failed");
+    assert.deepEqual(kindsOf(frontend.sent(serviceFrames.outcomes)), refusals);
+    assert.deepEqual(kindsOf(frontend.sent(serviceFrames.readReplies)), refusals);
+    assert.equal(questions.length, 0);
+  });

@@ -5,10 +5,18 @@
  *
  * A process that does not answer counts as supporting only version 1. The check cannot account for processes that join
  * later. If an outdated process joins, it encounters an unknown command and stops without doing harm.
+ *
+ * A market whose rules are older than `oldestServedRules` serves nothing until it has adopted that version. Every
+ * supported process knows that version, so the leader asks nobody, and a dead replica cannot keep the market closed.
  */
 import type { Command } from "../../app/schema.ts";
 import { latestRules } from "../../app/schema.ts";
-import type { Market } from "../../market/state/market.ts";
+import { isBootstrapped, type Market } from "../../market/state/market.ts";
+import { oldestServedRules } from "../../market/versions.ts";
+
+/** Whether the market may accept commands and answer reads: it has all its initial items, and rules that are served. */
+export const isServable = (market: Market): boolean =>
+  isBootstrapped(market) && market.rules.version >= oldestServedRules;
 
 export interface RulesUpgradeOwner {
   readonly market: Pick<Market, "rules">;
@@ -26,6 +34,13 @@ export class RulesUpgrade {
 
   constructor(host: RulesUpgradeOwner) {
     this.#owner = host;
+  }
+
+  /** Proposes to adopt `oldestServedRules` if the market has older rules. A repeated proposal changes nothing. */
+  proposeOldestServed(): void {
+    const { market, propose } = this.#owner;
+    if (market.rules.version < oldestServedRules)
+      propose({ kind: "adopt-rules", version: oldestServedRules });
   }
 
   /** Proposes to adopt a newer rules version if all processes support it. The leader calls this periodically. */

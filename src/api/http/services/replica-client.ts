@@ -67,8 +67,10 @@ export interface ReplicaClient {
   readonly leaderlessMs: number;
   /** The ids of the replicas that are connected and have sent a message. */
   readonly reached: readonly number[];
-  /** The version of the market's rules. Undefined until a leader has reported it. */
+  /** The version of the market's rules, at least `oldestServedRules`. Undefined until a leader has reported it. */
   readonly rules: RulesNotice | undefined;
+  /** Whether every replica that was reached has a market that is not founded yet, or must still adopt newer rules. */
+  readonly isMarketStarting: boolean;
   /**
    * The market's access level, and when its access settings last changed, according to the newest report from any
    * replica.

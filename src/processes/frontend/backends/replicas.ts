@@ -22,6 +22,7 @@ import { RestingTimer } from "../../../lib/net/resting-timer.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { oldestServedRules } from "../../../market/versions.ts";
 import type { Hello } from "../../../protocol/hello.ts";
 import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
 import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
@@ -64,11 +65,20 @@ export interface KnownLeader {
   readonly term: number;
 }
 
+const hasServedRules = ({ rules }: LeadershipNotice): boolean => (rules?.version ?? 1) >= oldestServedRules;
+
+/** Whether the sender accepts submissions. A leader of the previous release says so under any rules. */
+const isServingLeader = (notice: LeadershipNotice): boolean => notice.leading && hasServedRules(notice);
+
 /** Returns the replica with the highest term among those that report being the leader. */
 function chooseLeader(replicas: readonly Replica[]): KnownLeader | undefined {
   let leader: KnownLeader | undefined;
   for (const { link, address, notice } of replicas) {
-    if (notice?.leading === true && (leader === undefined || notice.term > leader.term))
+    if (
+      notice !== undefined &&
+      isServingLeader(notice) &&
+      (leader === undefined || notice.term > leader.term)
+    )
       leader = { link, replica: address.id, term: notice.term };
   }
   return leader;
@@ -228,6 +238,12 @@ export class Replicas implements ReplicaClient {
 
   get rules(): RulesNotice | undefined {
     return this.#rulesNotice;
+  }
+
+  get isMarketStarting(): boolean {
+    if (this.#rulesNotice !== undefined) return false;
+    const notices = this.#replicaLinks.peers.flatMap(({ notice }) => notice ?? []);
+    return notices.length > 0 && !notices.some(hasServedRules);
   }
 
   understand(protocol: number): boolean {
@@ -437,10 +453,11 @@ export class Replicas implements ReplicaClient {
     if (this.#reads.hasOutgoing) this.#scheduleFlush();
   }
 
-  #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
+  #rulesReceived({ link }: Replica, notice: LeadershipNotice): void {
+    const { rules, hasWork, gate, hasParts } = notice;
     this.#accessNotice = newerAccessNotice(this.#accessNotice, gate);
-    if (leading) {
-      this.#rulesNotice = rules ?? { version: 1, earlierKeys: false };
+    if (isServingLeader(notice)) {
+      this.#rulesNotice = rules;
       this.#hasBackgroundWork = hasWork === true;
       this.#hasBundlesOrLocations = hasParts === true;
     }

@@ -316,7 +316,7 @@ export class FakeMarket {
 }
 
 export class FakeReplica {
-  readonly #market: FakeMarket;
+  readonly market: FakeMarket;
   readonly #cluster: string;
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
@@ -357,7 +357,7 @@ export class FakeReplica {
   barrierCount = 0;
 
   constructor(market: FakeMarket, cluster: string) {
-    this.#market = market;
+    this.market = market;
     this.#cluster = cluster;
   }
 
@@ -394,7 +394,7 @@ export class FakeReplica {
   /** Sets this replica's view of the term and the leader, and notifies every connected front-end. */
   lead(term: number, leader: number | undefined, leading: boolean): void {
     this.#notice = { term, leader, leading };
-    this.leases.setLeadership(leading ? term : undefined, this.#market.position);
+    this.leases.setLeadership(leading ? term : undefined, this.market.position);
     for (const connection of this.#connections) this.#sendLeadershipNotice(connection);
   }
 
@@ -419,16 +419,16 @@ export class FakeReplica {
 
   #sendLeadershipNotice(connection: Connection): void {
     const { term, leader, leading } = this.#notice;
-    const [{ rules, gate }, { hasParts }] = [this.#market, this];
+    const [{ rules, gate }, { hasParts }] = [this.market, this];
     const notice = {
       term: term as Term,
       leader: leader as ReplicaId | undefined,
       leading,
       rules,
       protocol: this.protocol,
-      ...(this.#market.webhooks.length > 0 && { hasWork: true }),
+      ...(this.market.webhooks.length > 0 && { hasWork: true }),
       ...((gate.changed > 0 || hasParts) && {
-        hasWork: this.#market.webhooks.length > 0,
+        hasWork: this.market.webhooks.length > 0,
         stalled: false,
         gate,
       }),
@@ -449,18 +449,18 @@ export class FakeReplica {
       return;
     }
     this.leases.append(
-      submissions.map(({ command }) => this.#market.affectedItems(decodeCommand(command))),
+      submissions.map(({ command }) => this.market.affectedItems(decodeCommand(command))),
       () => this.#commit(connection, submissions),
     );
   }
 
   #commit(connection: Connection, submissions: readonly Submission[]): CommittedEntry {
-    const hadWebhooks = this.#market.webhooks.length > 0;
-    const { changed } = this.#market.gate;
-    const { replies, items } = this.#market.submit(submissions.map(({ command }) => command));
-    if (hadWebhooks !== this.#market.webhooks.length > 0 || changed !== this.#market.gate.changed)
+    const hadWebhooks = this.market.webhooks.length > 0;
+    const { changed } = this.market.gate;
+    const { replies, items } = this.market.submit(submissions.map(({ command }) => command));
+    if (hadWebhooks !== this.market.webhooks.length > 0 || changed !== this.market.gate.changed)
       for (const each of this.#connections) this.#sendLeadershipNotice(each);
-    const committed = { position: this.#market.position, items };
+    const committed = { position: this.market.position, items };
     if (this.dropsReplies) return committed;
     const results = submissions.map(({ correlationId, command }, i): SubmissionOutcome => {
       const reply = replies[i] as Uint8Array;
@@ -495,10 +495,10 @@ export class FakeReplica {
       if (this.hasNoMarket) return { kind: "failed", correlationId, code: "unavailable" };
       if (freshness.kind === "latest" && !this.#notice.leading)
         return { kind: "failed", correlationId, code: "not-leader" };
-      const position = this.laggingPosition ?? this.#market.position;
+      const position = this.laggingPosition ?? this.market.position;
       if (freshness.kind === "at-least" && freshness.position > position)
         return { kind: "failed", correlationId, code: "unavailable" };
-      return { kind: "rows", correlationId, position, ...this.#market.rows(query, position) };
+      return { kind: "rows", correlationId, position, ...this.market.rows(query, position) };
     });
     connection.send(serviceFrames.readReplies, answers);
   }
