@@ -56,6 +56,18 @@ export const readMutants: MutantTable = {
     to: "constant([])",
     needsFailovers: true,
   },
+  "served-under-old-rules": {
+    rule: "a market with old rules serves nothing until it has adopted newer ones",
+    file: "processes/replica/rules-upgrade.ts",
+    from: " && market.rules.version >= oldestServedRules",
+    to: "",
+  },
+  "old-rules-wait-for-peers": {
+    rule: "a dead replica does not keep a market with old rules closed",
+    file: "processes/replica/rules-upgrade.ts",
+    from: "if (market.rules.version < oldestServedRules)",
+    to: "if (false)",
+  },
   "rosters-before-their-rules": {
     rule: "rosters are sent only once the market has adopted the rules that bring them",
     file: "processes/replica/replica.ts",

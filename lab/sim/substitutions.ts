@@ -98,22 +98,23 @@ function withStaticImports(file: string, text: string): string {
   return imports.join("") + body;
 }
 
-/** The production files in which a process announces or adopts a version of the rules. */
-const filesWithKnownRules: ReadonlySet<string> = new Set([
-  "processes/catalog/feed-client.ts",
-  "processes/frontend/backends/replicas.ts",
-  "processes/replica/change-feed.ts",
-  "processes/replica/main.ts",
-  "processes/replica/rules-upgrade.ts",
-]);
+/** The production files that announce or adopt a version of the rules, each with its function of known-rules.ts. */
+const knownRulesByFile: Readonly<Record<string, string>> = {
+  "processes/catalog/feed-client.ts": "latestRules",
+  "processes/frontend/backends/replicas.ts": "latestRules",
+  "processes/replica/change-feed.ts": "latestRules",
+  "processes/replica/main.ts": "foundingRules",
+  "processes/replica/rules-upgrade.ts": "latestRules",
+};
 
 /** Rewrites the constant `latestRules` as a call, so that a process can act as an older release (known-rules.ts). */
 function withKnownRules(file: string, text: string): string {
-  if (!filesWithKnownRules.has(file)) return text;
+  const name = knownRulesByFile[file];
+  if (name === undefined) return text;
   const [before = "", after] = text.split(/import \{ latestRules \} from "[^"]+";/);
   if (after === undefined) throw new Error(`${file} must import latestRules on a line of its own`);
-  const body = after.replace(/\blatestRules\b/g, "latestRules()");
-  return `${before}import { latestRules } from "${replacementUrl("known-rules.ts")}";${body}`;
+  const body = after.replace(/\blatestRules\b/g, `${name}()`);
+  return `${before}import { ${name} } from "${replacementUrl("known-rules.ts")}";${body}`;
 }
 
 /**

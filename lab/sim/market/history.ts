@@ -33,6 +33,7 @@ import { drawFaultProfile, type MarketFaultProfile } from "./fault-profiles.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
 import { MarketFaults } from "./market-faults.ts";
 import { MembershipChanger } from "./membership-changer.ts";
+import { hasOldMarket, openOldMarket } from "./old-market.ts";
 import { singleItemOrder } from "./order-requests.ts";
 import { hasStaleCacheScenario, runStaleCacheScenario } from "./overtaken-orders.ts";
 import { readItem, readOrder, searchItems } from "./reads.ts";
@@ -189,7 +190,9 @@ export class SimulatedMarketRun implements SimulatedRun {
   async live(): Promise<void> {
     const schedule = this.#schedule;
     const { seed, ms, faults } = this.#options;
-    await this.#cluster.begin();
+    if (this.#upgrade !== undefined && hasOldMarket(seed))
+      await openOldMarket(this.#cluster, (what, condition) => this.#waitUntil(what, condition));
+    else await this.#cluster.begin();
     this.#shoppers.start(Math.max(...this.#participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
     for (const participant of this.#participants) participant.start?.();
     if (faults && hasStaleCacheScenario(seed)) {

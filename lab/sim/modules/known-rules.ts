@@ -10,3 +10,8 @@ import { currentMachine } from "./clock.ts";
 export const olderRulesByMachine = new WeakMap<Machine, number>();
 
 export const latestRules = (): number => olderRulesByMachine.get(currentMachine()) ?? rulesOfThisRelease;
+
+/** The machines whose replica founds a market as if an even older release had done so, each with the market's rules. */
+export const foundingRulesByMachine = new WeakMap<Machine, number>();
+
+export const foundingRules = (): number => foundingRulesByMachine.get(currentMachine()) ?? latestRules();

@@ -60,6 +60,7 @@ export const situations = {
     "a front-end and the leader died during a batch",
     "a replica was added to the group",
     "a replica was removed from the group",
+    "a market with old rules opened without one replica",
     "a market adopted newer rules amid faults",
     "a leader was elected",
     "a leader was elected among mixed versions",
