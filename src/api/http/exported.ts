@@ -1,6 +1,5 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
-import type { RulesNotice } from "../../protocol/service.ts";
 import { exportMediaTypes, type TableTextGenerator } from "./exports/export-table.ts";
 import type { AccessRule } from "./request/caller.ts";
 import { allowOperators } from "./request/caller.ts";
@@ -43,7 +42,7 @@ export function withExport<Part, const Query extends Entries>(
   query: Query,
   table: TableTextGenerator<ValuesOf<Query>>,
   allow: AccessRule | ((options: ValuesOf<Query>) => AccessRule) = allowOperators("read"),
-  refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
+  refusal?: (options: Parameters<typeof table>[2]) => Problem | undefined,
 ): Route<Part> {
   const inList = { place: "a list (without format)", names: Object.keys(list.query ?? {}) };
   const inExport = { place: "an export (format=csv)", names: ["format", ...Object.keys(query)] };
@@ -66,7 +65,7 @@ export function withExport<Part, const Query extends Entries>(
       const values = options.value as Parameters<typeof table>[2];
       const lacking = http.caller.lacks(typeof allow === "function" ? allow(values) : allow);
       if (lacking !== undefined) return respondProblem(http, lacking);
-      const refused = refusal?.(values, context.replicas.rules);
+      const refused = refusal?.(values);
       return refused === undefined ? context.exports.send(http, table, values) : rejectRequest(http, refused);
     },
   };

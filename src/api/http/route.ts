@@ -9,7 +9,7 @@ import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { strangerActor } from "../../market/changes/stranger.ts";
-import { accessSince, safeDefaultsSince } from "../../market/versions.ts";
+import { safeDefaultsSince } from "../../market/versions.ts";
 import { type Consistency, parseConsistency } from "./reads/consistency.ts";
 import { type AccessRule, isPublicCaller } from "./request/caller.ts";
 import { hasRulesVersion } from "./request/has-rules.ts";
@@ -53,11 +53,6 @@ export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via 
 interface RouteDescription {
   readonly summary: string;
   readonly allow: AccessRule;
-  /**
-   * The minimum rules version that the market must have adopted for this route. Even without this field, `submit`
-   * checks the version that each command needs.
-   */
-  readonly since?: number;
   /** The schemas, by media type, of a request body that the handler reads and parses itself. */
   readonly unreadBody?: Readonly<Record<string, Reader>>;
   /** The reply's schema, or its schemas by media type. */
@@ -152,7 +147,7 @@ export function route<
     },
 ): Route<Part> {
   const [method, path] = name.split(" ") as [Method, string];
-  const { body: schema, changes, since = 1 } = description;
+  const { body: schema, changes } = description;
   const handle = description.handle as (call: Call, part: Part) => void;
   const json = schema ?? description.unreadBody?.["application/json"];
   const inBody = json && { place: "the JSON body", names: fieldNamesOf(json) };
@@ -168,8 +163,6 @@ export function route<
     const consistency = parseConsistency(query.value, context.restorations);
     if ("status" in consistency) return rejectRequest(http, consistency);
     const proceed = (body: unknown): void => {
-      const early = rulesVersionProblem(context.replicas.rules, since);
-      if (early !== undefined) return rejectRequest(http, early);
       if (changes !== undefined) http.peer?.protectFromEviction?.();
       const call = {
         http,
@@ -229,10 +222,8 @@ export function submit(call: AnyCall, command: NewCommand, options: SubmitOption
 }
 
 /**
- * Returns the actor (API key, buyer and note) to record in the request's commands. Returns undefined if there is no
- * note and the market's rules version is too old to record actors. With a note, it always returns an actor, so that
- * such a market refuses the request instead of dropping the note. A caller without credentials who may not administer
- * the market is marked as a stranger, once the rules know that mark.
+ * Returns the actor (API key, buyer and note) to record in the request's commands. A caller without credentials who may
+ * not administer the market is marked as a stranger, once the rules know that mark.
  */
 export function actorForCommands(
   { replicas }: ChangeContext,
@@ -241,11 +232,10 @@ export function actorForCommands(
 ): Actor | undefined {
   const { actor } = caller;
   if (note !== undefined) return { ...actor, note };
-  if (actor === undefined)
-    return isPublicCaller(caller) && hasRulesVersion(replicas.rules, safeDefaultsSince)
-      ? strangerActor
-      : undefined;
-  return hasRulesVersion(replicas.rules, accessSince) ? actor : undefined;
+  if (actor !== undefined) return actor;
+  return isPublicCaller(caller) && hasRulesVersion(replicas.rules, safeDefaultsSince)
+    ? strangerActor
+    : undefined;
 }
 
 /** The optional body field `note` of requests that change the stock. */

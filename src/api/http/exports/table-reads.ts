@@ -13,12 +13,10 @@ import { type Location, locationRow } from "../../../market/stock/locations.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { slicesOfWork, workPerTurn } from "../../../market/values/work.ts";
-import { stockSince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { askReplicas, freshnessAt, type ReadServices } from "../reads/read-services.ts";
-import { hasRulesVersion } from "../request/has-rules.ts";
 import { exportLimits } from "../request/limits.ts";
 import type { Problem } from "../request/problem.ts";
 import type { ListQuery, ReadResult } from "../services/replica-client.ts";
@@ -114,13 +112,8 @@ export class TableReads {
     return this.query({ kind: "matching", ids, names: [], skus: [] }, "catalog");
   }
 
-  hasRules(since: number): boolean {
-    return hasRulesVersion(this.#services.replicas.rules, since);
-  }
-
-  /** Runs a feature's query and decodes its rows. Returns no rows while the market's rules version is below `since`. */
-  async readFeatureRows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
-    if (!this.hasRules(since)) return [];
+  /** Runs a feature's query and decodes its rows. */
+  async readFeatureRows<Row>(query: FeatureQuery, codec: Codec<Row>): Promise<readonly Row[]> {
     return readRows((await this.query(query)).rows, codec);
   }
 
@@ -132,7 +125,7 @@ export class TableReads {
   }
 
   locations(): Promise<readonly Location[]> {
-    return this.readFeatureRows({ kind: "locations" }, locationRow, stockSince);
+    return this.readFeatureRows({ kind: "locations" }, locationRow);
   }
 
   /** Whether the market has any location other than `default`. */

@@ -169,9 +169,6 @@ export const noLeader = notExecutedProblems("The order replicas have no leader a
 export const notSubmitted = notExecutedProblems(
   "The request could not be sent to the leading order replica in time.",
 );
-export const rulesChanged = notExecutedProblems(
-  "The market was upgraded to a new rules version while this request was in progress.",
-);
 export const internalError = problem(
   "internal",
   "The front-end hit an internal error. Its log has the details.",

@@ -17,14 +17,7 @@ import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
 import { type HttpContext, respondProblem } from "../request/http-context.ts";
 import type { WriteOutcomeCounts } from "../request/metrics.ts";
-import {
-  notSubmitted,
-  outcomeUnknown,
-  type Problem,
-  problem,
-  rulesChanged,
-  sessionLost,
-} from "../request/problem.ts";
+import { notSubmitted, outcomeUnknown, type Problem, problem, sessionLost } from "../request/problem.ts";
 import type { SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, RefusalView, ReplyView, ViewContext } from "./change-context.ts";
 import { idempotencyKeyReused, type RequestIdentity } from "./request-identity.ts";
@@ -203,9 +196,7 @@ function replyToResult(
 }
 
 /**
- * Builds the error for the market's reply `too-old`, which normally means that the request's stored reply has expired.
- * If the request's id has the format of rules version 1, it means instead that the market has upgraded and will never
- * execute the request.
+ * Builds the error for the market's reply `too-old`, which means that the request's stored reply has expired.
  *
  * `maybeExecuted` says that an earlier attempt of the request may have been executed.
  */
@@ -215,7 +206,6 @@ function tooOldResult(
   position: Position,
   maybeExecuted: boolean,
 ): ChangeResult {
-  if (identity.usesFirstRules === true) return failedResult(rulesChanged.withKey);
   if (identity.keySent) return { kind: "problem", problem: idempotencyKeyExpired, position, replayed: false };
   if (identity.session !== undefined) context.sessionKeeper.forget(identity.session.id);
   return failedResult(maybeExecuted ? outcomeUnknown : sessionLost);

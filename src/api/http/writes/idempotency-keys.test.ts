@@ -4,7 +4,12 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, sessionId } from "../../../lib/units.ts";
-import { chosenKeyIdFactory, IdempotencyKeys, type KeyedContent } from "./idempotency-keys.ts";
+import {
+  chosenKeyIdFactory,
+  IdempotencyKeys,
+  type KeyedContent,
+  keysUnderRulesV1,
+} from "./idempotency-keys.ts";
 
 const clusterSecret = "ab".repeat(32);
 const idempotencyKeys = new IdempotencyKeys(clusterSecret);
@@ -21,10 +26,13 @@ test("any front-end can decode an idempotency key that another front-end of the 
       const single = idempotencyKeys.issue(sessionId(of), first);
       for (const sent of [single, `"${single}"`])
         assert.deepEqual(another.read(sent, "single"), { ...issued, count: undefined });
-      for (const whole of [batchContentHash, undefined]) {
-        const batch = idempotencyKeys.issueBatch(sessionId(of), first, count, whole);
-        assert.deepEqual(another.read(batch, batchContentHash), { ...issued, count });
-      }
+      const batch = idempotencyKeys.issueBatch(sessionId(of), first, count, batchContentHash);
+      // Under rules version 1, a batch's key did not cover its content.
+      const hmac = createHmac("sha256", Buffer.from(clusterSecret, "hex")).update(
+        `many:${of}:${first}:${count}`,
+      );
+      for (const sent of [batch, `bz-${of}-${first}-${count}-${hmac.digest("hex").slice(0, 8)}`])
+        assert.deepEqual(another.read(sent, batchContentHash), { ...issued, count });
     }),
   );
 });
@@ -78,46 +86,30 @@ test("a client may choose its own idempotency key of up to 255 visible ASCII cha
  * Returns the request id that a client-chosen idempotency key gives to the order at `index`. `text` is the key as the
  * client sent it.
  */
-function requestIdForKey(
-  text: string,
-  version: number,
-  of: KeyedContent = "single",
-  index = 0,
-  earlierKeys = false,
-) {
+function requestIdForKey(text: string, of: KeyedContent = "single", index = 0, earlierKeys = false) {
   const quoted = text.startsWith('"');
   const key = { text: quoted ? text.slice(1, -1) : text, quoted };
-  return chosenKeyIdFactory(key, of, { version, earlierKeys })(index);
+  return chosenKeyIdFactory(key, of, earlierKeys)(index);
 }
 
 test("the quoted and unquoted forms of an idempotency key give the same request id, and different keys give different ids", () => {
-  const id = requestIdForKey("k", 2);
-  assert.deepEqual(requestIdForKey('"k"', 2), id);
-  assert.deepEqual(requestIdForKey("k", 2, batchContentHash, 1), {
+  const id = requestIdForKey("k");
+  assert.deepEqual(requestIdForKey('"k"'), id);
+  assert.deepEqual(requestIdForKey("k", batchContentHash, 1), {
     ...id,
     batch: { place: 1, content: batchContentHash },
   });
-  for (const other of ["k/1", "K", "k/0"]) assert.notDeepEqual(requestIdForKey(other, 2), id);
-  const quotes = chosenKeyIdFactory({ text: '"k"', quoted: false }, "single", {
-    version: 2,
-    earlierKeys: false,
-  });
+  for (const other of ["k/1", "K", "k/0"]) assert.notDeepEqual(requestIdForKey(other), id);
+  const quotes = chosenKeyIdFactory({ text: '"k"', quoted: false }, "single", false);
   assert.notDeepEqual(quotes(0), id);
 });
 
 test("a reply stored under rules version 1 is looked up by both the quoted and the unquoted form of its idempotency key", () => {
-  const kept = (text: string): Hash128 => {
-    const id = chosenKeyIdFactory({ text, quoted: false }, "single", { version: 1, earlierKeys: false })(0);
-    return id.kind === "key" ? id.key : assert.fail("another form");
-  };
+  const kept = (text: string): Hash128 => keysUnderRulesV1({ text, quoted: false }, "single", 0)[0];
   // The first 16 bytes of SHA-256("abc"), little-endian words.
   assert.deepEqual(kept("abc"), [0xbf1678ba, 0xeacf018f, 0xde404141, 0x2322ae5d]);
-  assert.deepEqual(requestIdForKey('"k"', 1), { kind: "key", key: kept('"k"') });
-  assert.deepEqual(requestIdForKey("k", 1, batchContentHash, 1), { kind: "key", key: kept("k/1") });
-  const earlier = (...args: readonly [string, KeyedContent, number]) => {
-    const id = requestIdForKey(args[0], 2, args[1], args[2], true);
-    return id.kind === "client" ? id.earlier : assert.fail("another form");
-  };
+  const earlier = (text: string, of: KeyedContent, index: number) =>
+    requestIdForKey(text, of, index, true).earlier;
   assert.deepEqual(earlier("k", "single", 0), [kept("k"), kept('"k"')]);
   assert.deepEqual(earlier('"k"', "single", 0), [kept('"k"'), kept("k")]);
   assert.deepEqual(earlier("k", batchContentHash, 1), [kept("k/1"), kept('"k"/1')]);

@@ -10,12 +10,9 @@ import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128 } from "../../../lib/hash128.ts";
 import { createHmacFunction, type Hmac } from "../../../lib/hmac.ts";
 import { type OrderNumber, type SessionId, sessionId } from "../../../lib/units.ts";
-import type { ClientKeyId, KeyId, RequestId } from "../../../market/values/request-id.ts";
+import type { ClientKeyId, RequestId } from "../../../market/values/request-id.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { batchKeysSince } from "../../../market/versions.ts";
 import { latestRestoreAffectingOrder, type Restoration } from "../../../protocol/restoration.ts";
-import type { RulesNotice } from "../../../protocol/service.ts";
-import { hasRulesVersion } from "../request/has-rules.ts";
 
 /** An idempotency key that a client has chosen itself. */
 export interface ChosenKey {
@@ -69,9 +66,9 @@ export class IdempotencyKeys {
 
   /**
    * Issues the idempotency key for a batch of orders. `content` is the hash of the batch, and the key is valid only for
-   * a batch with that hash. Under rules version 1, `content` is undefined.
+   * a batch with that hash.
    */
-  issueBatch(session: SessionId, first: number, count: number, content: Hash128 | undefined): string {
+  issueBatch(session: SessionId, first: number, count: number, content: Hash128): string {
     return `bz-${session}-${first}-${count}-${this.#computeBatchTag(session, first, count, content)}`;
   }
 
@@ -99,6 +96,7 @@ export class IdempotencyKeys {
     return this.#cachedTags.slice(at, at + 8);
   }
 
+  /** `content` is undefined for a key that was issued under rules version 1, whose reply may still be stored. */
   #computeBatchTag(session: number, first: number, count: number, content: Hash128 | undefined): string {
     const whole = content === undefined ? "" : `:${formatHash(content)}`;
     return this.#hmac(`many:${session}:${first}:${count}${whole}`).slice(0, 8);
@@ -180,28 +178,34 @@ function hashKey(text: string): Hash128 {
 export type KeyedContent = Hash128 | "single";
 
 /**
+ * Returns the hashes under which rules version 1 may have stored a request's reply. An order in a batch had the key
+ * `<key>/<i>`, and quotes counted as part of a key. The form that the client sent comes first.
+ */
+export function keysUnderRulesV1(
+  key: ChosenKey,
+  content: KeyedContent,
+  index: number,
+): readonly [Hash128, Hash128] {
+  const hashOf = (spelling: string): Hash128 =>
+    hashKey(content === "single" ? spelling : `${spelling}/${index}`);
+  const [plain, quoted] = [hashOf(key.text), hashOf(quote(key.text))];
+  return key.quoted ? [quoted, plain] : [plain, quoted];
+}
+
+/**
  * Returns a function that gives each order its request id, based on the client's idempotency key and the order's index.
- *
- * Rules version 1 derived ids differently: an order in a batch had the key `<key>/<i>`, and quotes counted as part of a
- * key. Replies stored under that version must still be found. So the old ids are tried too, with and without quotes,
- * starting with the form that the client sent.
+ * `earlierKeys` says that the market still stores replies from rules version 1, which must be found too.
  */
 export function chosenKeyIdFactory(
   key: ChosenKey,
   content: KeyedContent,
-  rules: RulesNotice,
-): (index: number) => ClientKeyId | KeyId {
-  const spellings = (): readonly [string, string] =>
-    key.quoted ? [quote(key.text), key.text] : [key.text, quote(key.text)];
-  const earlierKey = (spelling: string, index: number): Hash128 =>
-    hashKey(content === "single" ? spelling : `${spelling}/${index}`);
-  if (!hasRulesVersion(rules, batchKeysSince))
-    return (index) => ({ kind: "key", key: earlierKey(spellings()[0], index) });
+  earlierKeys: boolean,
+): (index: number) => ClientKeyId {
   // Rules version 1 hashed idempotency keys without a prefix. The NUL prefix avoids collisions with those stored
   // hashes, because no client's key can begin with a NUL character.
   const own = hashKey(`\0${key.text}`);
   return (index) => {
-    const earlier = rules.earlierKeys ? spellings().map((spelling) => earlierKey(spelling, index)) : [];
+    const earlier = earlierKeys ? keysUnderRulesV1(key, content, index) : [];
     return content === "single"
       ? { kind: "client", key: own, earlier }
       : { kind: "client", key: own, batch: { place: index, content }, earlier };

@@ -6,8 +6,6 @@
 import { hash } from "node:crypto";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import { batchKeysSince } from "../../../market/versions.ts";
-import { hasRulesVersion } from "../request/has-rules.ts";
 import { headerValue } from "../request/header-value.ts";
 import { type HttpContext, recordWait, sentIdempotencyKey } from "../request/http-context.ts";
 import {
@@ -20,7 +18,12 @@ import {
 } from "../request/problem.ts";
 import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
-import { buyerKeyIdFactory, chosenKeyIdFactory, sessionRequestId } from "./idempotency-keys.ts";
+import {
+  buyerKeyIdFactory,
+  chosenKeyIdFactory,
+  keysUnderRulesV1,
+  sessionRequestId,
+} from "./idempotency-keys.ts";
 
 /**
  * What identifies a write request: the ids by which the market recognises repeated commands, and the idempotency key to
@@ -33,8 +36,6 @@ export interface RequestIdentity {
   readonly keySent: boolean;
   /** Set if the client chose the idempotency key itself, as opposed to resending one that a front-end issued. */
   readonly keyChosen?: true;
-  /** Whether the request's id has the format of rules version 1. */
-  readonly usesFirstRules?: boolean;
   /** Returns the request id of the command at this index in a batch. Other requests have only index 0. */
   id(index: number): RequestId;
   /**
@@ -61,8 +62,8 @@ const keyOfOtherBatch = problem(
 );
 
 /**
- * Calls `then` once the request's idempotency key can be interpreted. That depends on the market's rules version, so a
- * request with a key waits until the version is known.
+ * Calls `then` once the request's idempotency key can be interpreted. That depends on whether the market still
+ * stores replies from rules version 1, so a request with a key waits until a leader has said so.
  */
 export function whenIdempotencyKeyReadable(
   { replicas }: ChangeContext,
@@ -89,8 +90,8 @@ export function identityUnderRulesV1(
   if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
   const key = idempotencyKeys.read(text, "single");
   if (key.kind !== "chosen") return undefined;
-  const id = chosenKeyIdFactory(key.key, "single", { version: 1, earlierKeys: false });
-  return { key: text, keySent: true, keyChosen: true, id };
+  const [asSent] = keysUnderRulesV1(key.key, "single", 0);
+  return { key: text, keySent: true, keyChosen: true, id: () => ({ kind: "key", key: asSent }) };
 }
 
 /**
@@ -125,12 +126,10 @@ function newIdentity(context: ChangeContext, shape: RequestShape): RequestIdenti
   if (session === undefined) return stillStartingProblem;
   const firstSequence = session.allocate(countCommands(shape));
   const id = (index: number) => sessionRequestId(session.id, firstSequence + index);
-  let key: string;
-  if (shape === "single") key = idempotencyKeys.issue(session.id, firstSequence);
-  else {
-    const content = hasRulesVersion(context.replicas.rules, batchKeysSince) ? shape.content : undefined;
-    key = idempotencyKeys.issueBatch(session.id, firstSequence, shape.count, content);
-  }
+  const key =
+    shape === "single"
+      ? idempotencyKeys.issue(session.id, firstSequence)
+      : idempotencyKeys.issueBatch(session.id, firstSequence, shape.count, shape.content);
   return { key, keySent: false, id, session, firstSequence };
 }
 
@@ -152,12 +151,11 @@ function identityFromKey(
         : malformed(key.problem);
     case "chosen": {
       if (replicas.rules === undefined) return noLeader.withKey;
-      const usesFirstRules = !hasRulesVersion(replicas.rules, batchKeysSince);
       const id =
         buyer === undefined
-          ? chosenKeyIdFactory(key.key, content, replicas.rules)
+          ? chosenKeyIdFactory(key.key, content, replicas.rules.earlierKeys)
           : buyerKeyIdFactory(key.key, buyer);
-      return { key: text, keySent: true, keyChosen: true, usesFirstRules, id };
+      return { key: text, keySent: true, keyChosen: true, id };
     }
     case "other-batch":
       return keyOfOtherBatch;

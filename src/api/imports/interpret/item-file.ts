@@ -25,8 +25,6 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimals: number;
   /** Whether the market has other locations than `default`. */
   readonly hasLocations?: boolean;
-  /** Set if the market does not support shipping yet. The shipping column of a shop's export is then ignored. */
-  readonly marketLacksShipping?: boolean;
   /** The decimal mark, if the user specified it. Otherwise it is detected from the file's numbers. */
   readonly decimalMark?: DecimalMark;
   /** The location that the user gave for the file's quantities. */

@@ -45,19 +45,12 @@ export async function openItemFile(bytes: Uint8Array, options: ItemFileOptions):
 }
 
 /** Finds the table of items in a file, and chooses the columns that the job reads. */
-export async function findItemTable(
+export function findItemTable(
   bytes: Uint8Array,
   options: ItemFileOptions,
 ): Promise<FoundTable<TableHeader> | Finding> {
   const { currency, job } = options;
-  const table = await findTable(bytes, itemTableKind(currency, userColumnMappingOf(options), job), options);
-  if (table instanceof Finding) return table;
-  // A shop platform's export, such as Shopify's, may say which items require shipping.
-  const hasShopShippingColumn = table.header.shop && table.header.columns.has("requiresShipping");
-  if (!options.marketLacksShipping || !hasShopShippingColumn) return table;
-  // The market cannot use the shipping column, so choose the columns again. An empty heading turns a field off.
-  const userColumnMapping = new Map(options.userColumnMapping).set("requiresShipping", "");
-  return await findItemTable(bytes, { ...options, userColumnMapping });
+  return findTable(bytes, itemTableKind(currency, userColumnMappingOf(options), job), options);
 }
 
 /** The columns that the user has chosen, and those that the job turns off. */

@@ -1,10 +1,8 @@
-/** A lookup for tests, of a market that stores no sources. */
+/** A lookup for tests, of a market whose items have no sources. */
 import type { MarketLookup } from "./market-lookup.ts";
 
 export const lookupWithoutSources = (items: MarketLookup["items"]): MarketLookup => ({
   items,
-  storesSources: false,
-  allowsCorrections: false,
   sources: async () => [],
   sourcesWithAllVariants: async () => [],
 });

@@ -6,7 +6,6 @@
 import { type FoundSource, foundSource } from "../../../features/imports/sources.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
-import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
@@ -19,8 +18,7 @@ type Keys<Names extends string> = {
 
 /**
  * An item's *source* is its identity in the file that it was imported from: a digest for its product (`handle`), and
- * one for the item within it (`variant`). A market with older rules (an older version of Bazaar's logic) lacks the
- * queries for sources. They then find nothing.
+ * one for the item within it (`variant`).
  */
 export interface MarketLookup {
   /** Returns the items that have any of these ids, names or skus. */
@@ -29,17 +27,13 @@ export interface MarketLookup {
   sources(keys: Keys<"ids" | "handles" | "products">): Promise<FoundSource[]>;
   /** Returns the sources of the items with these variant digests, and of *all* variants of each named product. */
   sourcesWithAllVariants(keys: Keys<"variants" | "products">): Promise<FoundSource[]>;
-  /** Whether the market stores sources, and so answers `sources`. */
-  readonly storesSources: boolean;
-  /** Whether the market answers `sourcesWithAllVariants`, and lets an import correct the name of a shop's item. */
-  readonly allowsCorrections: boolean;
 }
 
 /**
- * `hasRules` says whether the market runs at least the given version of its rules. The results may be stale by the
- * time the import is submitted, which is safe because the market detects changed items then.
+ * The results may be stale by the time the import is submitted, which is safe because the market detects changed items
+ * then.
  */
-export function createMarketLookup(reads: TableReads, hasRules: (since: number) => boolean): MarketLookup {
+export function createMarketLookup(reads: TableReads): MarketLookup {
   /** Runs one kind of query, and decodes each result with the codec `row`. The kind `matching` returns items. */
   async function lookUp<Row>(
     kind: "matching" | "item-sources" | "item-relatives",
@@ -66,13 +60,9 @@ export function createMarketLookup(reads: TableReads, hasRules: (since: number) 
     };
     return [...(await lookUpHalf(0)), ...(await lookUpHalf(1))];
   }
-  const [storesSources, allowsCorrections] = [hasRules(integritySince), hasRules(correctionsSince)];
   return {
-    storesSources,
-    allowsCorrections,
     items: (keys) => lookUp("matching", keys, itemsTable.row),
-    sources: async (keys) => (storesSources ? await lookUp("item-sources", keys, foundSource) : []),
-    sourcesWithAllVariants: async (keys) =>
-      allowsCorrections ? await lookUp("item-relatives", keys, foundSource) : [],
+    sources: (keys) => lookUp("item-sources", keys, foundSource),
+    sourcesWithAllVariants: (keys) => lookUp("item-relatives", keys, foundSource),
   };
 }

@@ -21,8 +21,6 @@ export async function loadShopIdCheck(
   pairs: readonly SimilarPair[],
   market: MarketLookup,
 ): Promise<(pair: SimilarPair) => boolean> {
-  // A market that still runs an older version of Bazaar's rules cannot merge a row that has a shop's id.
-  if (!market.allowsCorrections) return ({ row }) => !hasShopId(row);
   const ids = pairs.filter(({ row }) => hasShopId(row)).map(({ item }) => item.id);
   const stored = ids.length > 0 ? await market.sources({ ids, handles: [], products: [] }) : [];
   const sourcesByItemId = new Map(stored.map(({ item, source }) => [item, source]));

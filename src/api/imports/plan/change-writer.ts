@@ -26,8 +26,6 @@ export interface PlannedChange {
 
 export class ChangeWriter {
   readonly parts: Uint8Array[] = [];
-  /** Whether the parts use products, bundles or locations. A market with older rules cannot import such parts. */
-  hasProductsBundlesOrLocations = false;
   /**
    * Resolves an item's *links*: its product and its components. This class uses it to find a bundle's components. It is
    * public because `record-comparison.ts` uses it to register each variant with its product.
@@ -54,7 +52,6 @@ export class ChangeWriter {
     for (const location of this.#locations.added.slice(this.#locationsWritten)) {
       this.#encode({ kind: "add-location", ...location });
       this.#locationsWritten++;
-      this.hasProductsBundlesOrLocations = true;
     }
     const componentNames = changes.flatMap(
       ({ difference }) => difference.links.uses?.map(({ name }) => name) ?? [],
@@ -100,17 +97,11 @@ export class ChangeWriter {
       ? this.linkResolver.resolveUses(componentsByName, existingItemId)
       : undefined;
     if (uses instanceof Finding) return this.#findings.add(uses.at(line));
-    const { stocks: stocksBesidesDefault } = difference.kind === "added" ? difference.item : difference.edit;
-    this.hasProductsBundlesOrLocations ||=
-      product !== undefined || uses !== undefined || stocksBesidesDefault !== undefined;
     if (difference.kind === "added") {
       const item = { ...difference.item, ...(product && { product }), ...(uses?.length && { uses }) };
       return this.#encode({ kind: "add-item", ...(source && { source }), item });
     }
     const { item, edit } = difference;
-    // A *move* shifts units between locations (see `expressAsMove`). It came with the same version of the market's
-    // rules as the storing of sources.
-    const canMoveStock = this.#market.storesSources;
     return this.#encode({
       kind: "edit-item",
       item: { kind: "id", id: item.id },
@@ -122,7 +113,7 @@ export class ChangeWriter {
       ...(uses !== undefined && { uses }),
       ...(source && { source }),
       // This must come after `...edit`, because a move replaces the edit's `delta`.
-      ...(canMoveStock && expressAsMove(edit, this.#locations.notForSaleNames)),
+      ...expressAsMove(edit, this.#locations.notForSaleNames),
     });
   }
 

@@ -81,7 +81,7 @@ export class ImportPlan extends PlanReport {
     this.#marketLookup = lookup;
     this.findings = new FindingList(options.job);
     this.writer = new ChangeWriter(lookup, locations, this.findings);
-    this.#comparer = new RowComparer(file, this.#context, this.findings, lookup);
+    this.#comparer = new RowComparer(file, this.#context, this.findings);
     this.#state = {
       file,
       locations,

@@ -22,7 +22,6 @@ import type { ItemFile } from "../interpret/item-file.ts";
 import type { CandidateItems } from "../match/candidate-items.ts";
 import type { ItemConflict } from "../match/item-conflicts.ts";
 import { describeItemConflict, findItemConflict, matchByLabels } from "../match/item-conflicts.ts";
-import type { MarketLookup } from "../match/market-lookup.ts";
 import { RowQuestions } from "../match/row-questions.ts";
 import { ShopRowMatcher } from "../match/shop-row-matcher.ts";
 import { TableMatcher } from "../match/table-matcher.ts";
@@ -51,14 +50,11 @@ export class RowComparer {
   readonly #file: ItemFile;
   readonly #context: ComparisonContext;
   readonly #findings: FindingList;
-  /** False if the market runs an older version of Bazaar's rules. Rows of a shop's export are then matched as usual. */
-  readonly #marketKeepsSources: boolean;
 
-  constructor(file: ItemFile, context: ComparisonContext, findings: FindingList, market: MarketLookup) {
+  constructor(file: ItemFile, context: ComparisonContext, findings: FindingList) {
     this.#file = file;
     this.#context = context;
     this.#findings = findings;
-    this.#marketKeepsSources = market.storesSources;
     this.shopRowMatcher = new ShopRowMatcher(file);
     this.rowQuestions = new RowQuestions(context.job);
   }
@@ -103,12 +99,12 @@ export class RowComparer {
     const kind = kindOf(compared);
     if (kind === "added") for (const item of possibleDuplicates) this.#suspectDuplicate(row.line, item);
     if (warning && (kind === "added" || kind === "changed")) this.#file.rowWarnings.add(row.line, warning);
-    return { compared, source: this.#marketKeepsSources ? source : undefined };
+    return { compared, source };
   }
 
   /** Applies to a shop's export, such as Shopify's. */
   #byShopIdentity(row: ItemFileRow, candidates: CandidateItems): RowOutcome | undefined {
-    if (row.shopExportIdentity === undefined || !this.#marketKeepsSources) return undefined;
+    if (row.shopExportIdentity === undefined) return undefined;
     const match = this.shopRowMatcher.match(row, row.shopExportIdentity, candidates);
     if (match === "deferred") return "set-aside";
     if (match instanceof Finding) return match;

@@ -11,11 +11,9 @@ import { accessState } from "../../../features/access/feature.ts";
 import { type AccessRow, figuresHiddenBit, type KeyRow } from "../../../features/access/tables.ts";
 import type { CodecValue } from "../../../lib/codec.ts";
 import { type AccessKind, accessKinds } from "../../../market/definition/definition.ts";
-import { accessSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
@@ -127,10 +125,7 @@ export class AccessCopy {
   canCheckKey(id: number, sinceMs: number): boolean {
     const nowMs = this.#owner.now();
     this.#keyLastUsedAtMs = nowMs;
-    const { gate, rules } = this.#owner.replicas;
-    // A market with an older rules version has no API keys, so there is nothing to refresh. This shortcut applies only
-    // once the version is known.
-    if (rules !== undefined && !hasRulesVersion(rules, accessSince)) return true;
+    const { gate } = this.#owner.replicas;
     // Key `id` may have been created after the cache was filled. A key's id is the log position of its creation. So the
     // cache must have reached that position, or have been refreshed since the request arrived.
     const isNewEnough = id <= this.#position || this.#readSentAtMs >= sinceMs;
@@ -162,7 +157,7 @@ export class AccessCopy {
 
   #readFromLeader(sentMs: number): void {
     const { replicas, now } = this.#owner;
-    if (this.#isReading || sentMs < this.#retryAtMs || !hasRulesVersion(replicas.rules, accessSince)) return;
+    if (this.#isReading || sentMs < this.#retryAtMs || replicas.rules === undefined) return;
     this.#isReading = true;
     replicas.ask({ kind: "access" }, { kind: "latest" }, "leader", sentMs + keysValidMs, (found) => {
       this.#isReading = false;

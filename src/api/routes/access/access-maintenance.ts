@@ -9,9 +9,7 @@ import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { systemErrorCode } from "../../../lib/failure.ts";
 import { type AccessKind, accessKinds, type MarketDefaults } from "../../../market/definition/definition.ts";
-import { accessSince, correctionsSince } from "../../../market/versions.ts";
 import type { BackgroundHooks, FeatureSample } from "../../http/feature-api.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";
 import { AccessCopy } from "./access-copy.ts";
@@ -52,20 +50,9 @@ export class AccessMaintenance implements BackgroundHooks {
     else void this.#loadAccessLevel(this.#accessFile);
   }
 
-  /**
-   * Whether the front-end can stop waiting for `bazaar up --access`: either the setting has taken effect, or the
-   * market's rules version is too old to apply it.
-   */
+  /** Whether `bazaar up --access` has taken effect, so that the front-end can stop waiting for it. */
   isReady(): boolean {
-    return this.accessCopy.requestedAccess === undefined || this.#isRulesVersionTooOld;
-  }
-
-  get #isRulesVersionTooOld(): boolean {
-    const needed = this.#isRequestedAccessAMinimum ? correctionsSince : accessSince;
-    const { rules } = this.#context.replicas;
-    // An unknown rules version does not count as too old, so that the front-end keeps waiting for `--access` to take
-    // effect.
-    return rules !== undefined && !hasRulesVersion(rules, needed);
+    return this.accessCopy.requestedAccess === undefined;
   }
 
   tick(nowMs: number): void {
@@ -89,7 +76,7 @@ export class AccessMaintenance implements BackgroundHooks {
     readonly warnsOfOpenMarket: boolean;
     readonly warnings: readonly string[];
   } {
-    const { kind, requestedAccess: requested } = this.accessCopy;
+    const { kind } = this.accessCopy;
     const { proxiesSeen: seen } = this.gate;
     const isOpen = kind === "open" && this.accessCopy.isKnown;
     const warnings = [
@@ -100,11 +87,6 @@ export class AccessMaintenance implements BackgroundHooks {
       kind !== "open" &&
         seen.untrustedProxy &&
         "Requests come through a proxy that is not trusted, so all anonymous callers share one rate limit. Give the proxy's address with --trust-proxy.",
-      kind !== "open" &&
-        requested !== undefined &&
-        requested.level > this.accessCopy.level &&
-        this.#isRulesVersionTooOld &&
-        `--${this.#isRequestedAccessAMinimum ? "min-" : ""}access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
       this.accessCopy.hasSuspendedKeys &&
         `Keys are suspended after a restore, so requests that use these API keys are refused. See ${quoteCommand("key", "list")}, and resume or revoke each.`,
     ];

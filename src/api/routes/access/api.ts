@@ -7,7 +7,6 @@ import { accessLimitMax, apiKeysMax, scopes } from "../../../features/access/tab
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
 import { accessKinds } from "../../../market/definition/definition.ts";
-import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import type { AccessRule } from "../../http/request/caller.ts";
@@ -104,12 +103,10 @@ const accessChangeCounter: WriteCounterDefinition = {
   help: "Answered requests to change API keys or the market's access settings, by outcome.",
 };
 
-const adminRouteOptions = { allow: allowAdmins, since: accessSince } as const;
-
 const keyChangeOptions = (status: "revoked" | "active", summary: string) =>
   ({
     summary,
-    ...adminRouteOptions,
+    allow: allowAdmins,
     parameter: keyIdParameter,
     body: noBody,
     reply: data(keyReply),
@@ -118,7 +115,7 @@ const keyChangeOptions = (status: "revoked" | "active", summary: string) =>
       submit(call, { kind: "change-key", key: call.parameter, status }, { delayMs: keyCacheExpiryMs }),
   }) as const;
 
-const adminReadOptions = { ...adminRouteOptions, query: {} } as const;
+const adminReadOptions = { allow: allowAdmins, query: {} } as const;
 
 export const api = featureApi({
   start: (context) => new AccessMaintenance(context),
@@ -136,7 +133,7 @@ export const api = featureApi({
     route("PATCH /access", {
       summary:
         "Change the market's kind of access (`open`, `shop` or `private`), or its limits for callers. The reply takes a second, so that every front-end can learn of the change.",
-      ...adminRouteOptions,
+      allow: allowAdmins,
       body: accessChangeSchema,
       reply: data(accessReply),
       changes: { commands: ["set-access"], counter: accessChangeCounter },
@@ -155,7 +152,7 @@ export const api = featureApi({
     route("POST /keys", {
       summary:
         "Add a key. Only this reply contains its secret, which your server sends as `Authorization: Bearer SECRET`, or uses to sign buyers' tokens.",
-      ...adminRouteOptions,
+      allow: allowAdmins,
       body: newKeySchema,
       reply: data(reply({ ...keyFields, secret: describe("The API key to send with requests.", string) })),
       changes: { commands: ["add-key"], counter: accessChangeCounter },

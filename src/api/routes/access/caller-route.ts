@@ -5,7 +5,6 @@ import { cardRefunders, payoutSettings } from "../../../features/orders/operatio
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { marketDecimals } from "../../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
-import { accessSince } from "../../../market/versions.ts";
 import { respondData } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -15,7 +14,6 @@ import type { AccessMaintenance } from "./access-maintenance.ts";
 export const callerRoute = route("GET /caller", {
   summary: "Get the name and scopes of the key that sent this request, and the market's name and currency.",
   allow: { keys: "any", strangers: "never" },
-  since: accessSince,
   reply: data(
     namedSchema(
       "Caller",

@@ -254,21 +254,6 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     }
   });
 
-  test("if the market's rules version is too old to replicate `--access`, a front-end still enforces it, and warns that it applies only on this host", async (t) => {
-    const world = await startWorldForTest(t, {
-      rules: 5,
-      token: "sesame",
-      config: { access: "shop", run: 1 },
-    });
-    assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder)), [401, "unauthorized"]);
-    assert.deepEqual(statusAndReason(await world.post("/orders", oneFishOrder, bearer("sesame"))), okOutcome);
-    assert.deepEqual(
-      statusAndReason(await world.post("/keys", { name: "web", scopes: ["read"] }, localTokenHeaders)),
-      [503, "unavailable"],
-    );
-    assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
-  });
-
   test("the change feed and its CSV export show who made each change, unless that customer has been erased", async (t) => {
     const { world, key, web } = await startShopWithKey(t, { catalogs: 1 });
     const { id } = (

@@ -226,19 +226,6 @@ describe("hidden items and hidden sales figures", { concurrency: true }, () => {
     await hiddenAfter(second, file);
     assert.equal((await second.ok("GET /stocks/Draft")).hidden, true);
   });
-
-  test("hiding items and hiding sales figures both require rules version 9", async (t) => {
-    const { send } = await shopFor(t, { rules: 8 });
-    const requests = [
-      ["PATCH /stocks/FishCo", { hidden: true }],
-      ["PATCH /access", { hideSalesFigures: true }],
-    ] as const;
-    for (const [request, body] of requests)
-      assert.match(
-        (await send(request, body, localTokenHeaders)).error.message,
-        /does not support this request yet/,
-      );
-  });
 });
 
 const proxied = { "x-forwarded-for": "192.0.2.1" };

@@ -22,7 +22,6 @@ const listChangesRoute = route("GET /changes", {
   summary:
     "Read the change feed, which lists every change of the market once, oldest first. Even the last page has a `Link` header, which leads to future changes.",
   allow: allowOperators("read"),
-  since: 4,
   query: changeFilters,
   reply: reply(
     { data: array(anyChange), next: string },

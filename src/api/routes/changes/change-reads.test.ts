@@ -122,8 +122,3 @@ test("reading the change feed from a position that a restore discarded returns 4
     assert.equal((await get(`/changes?after=${next}`)).status, 200);
   }
 });
-
-test("GET /changes answers 503 if the market's rules version is too old to record changes", async (t) => {
-  const older = await startWorldForTest(t, { rules: 3 });
-  assert.deepEqual(statusAndReason(await older.get("/changes")), [503, "unavailable"]);
-});

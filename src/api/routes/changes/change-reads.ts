@@ -10,7 +10,6 @@
 import { present } from "../../../lib/assert.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { connectorsSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
@@ -31,13 +30,7 @@ import {
   respondProblem,
 } from "../../http/request/http-context.ts";
 import { changeFeedLimits } from "../../http/request/limits.ts";
-import {
-  feedPositionLost,
-  itemNotFound,
-  problem,
-  rulesVersionProblem,
-  tooManyListRequests,
-} from "../../http/request/problem.ts";
+import { feedPositionLost, itemNotFound, problem, tooManyListRequests } from "../../http/request/problem.ts";
 import { isDisconnected } from "../../http/request/unread-replies.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
@@ -108,16 +101,12 @@ export class ChangeReads {
 
   list({ http, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
     const { after = 0, limit = requestLimits.pageDefault, name: item, prices, wait = 0 } = query;
-    const { restorations, replicas } = this.#services;
+    const { restorations } = this.#services;
     if (prices && item === undefined)
       return rejectRequest(
         http,
         problem("malformed", "prices applies to one item. Add its name, as in name=Lamp."),
       );
-    // Older rules record no changes of prices, so there are none to include, and their replicas lack this filter.
-    const rulesProblem =
-      prices && rulesVersionProblem(replicas.rules, connectorsSince, "the history of prices");
-    if (rulesProblem && prices === "only") return respondProblem(http, rulesProblem);
     if (isLostPosition(restorations, after))
       return rejectRequest(http, feedPositionLost(after, lastSurvivingPosition(restorations, after)));
     if (this.#activeReadCount >= changeFeedLimits.concurrent)
@@ -132,7 +121,7 @@ export class ChangeReads {
         limit,
         withinMs: 0,
         ...(item !== undefined && { item }),
-        ...(prices && !rulesProblem && { prices }),
+        ...(prices && { prices }),
       },
       waitUntilMs: http.startedMs + wait * 1_000,
     });

@@ -8,7 +8,6 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { stockMovementsOfReturn } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
-import { integritySince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
@@ -30,9 +29,7 @@ export async function* exportMovements(
   const { format } = options;
   const formatCsvLine = csvLineFormatter(digits, options);
   const hasPlaces = format === "jsonl" || (await reads.hasLocations());
-  const ships =
-    format === "jsonl" ||
-    (await reads.readFeatureRows({ kind: "export-columns" }, boolean, integritySince))[1];
+  const ships = format === "jsonl" || (await reads.readFeatureRows({ kind: "export-columns" }, boolean))[1];
   const fields = [
     ...movementColumns,
     ...(hasPlaces ? ["location", "aside"] : []),

@@ -63,14 +63,3 @@ test("an item's history has each change of its price once, whether an edit or an
   }
   assert.deepEqual(statusAndReason(await world.get("/changes?prices=only")), [400, "malformed"]);
 });
-
-test("under older rules an item's history still has its stock, and a list of its prices is refused", async (t) => {
-  const world = await startWorldForTest(t, { rules: 12 });
-  await edit(world, "FishCo", { priceMinor: 1, delta: 1 });
-  const found = await changes(world, "name=FishCo&prices=include");
-  assert.deepEqual(
-    found.map(({ formerPriceMinor }) => formerPriceMinor),
-    [undefined],
-  );
-  assert.match(JSON.stringify(await world.get("/changes?name=FishCo&prices=only")), /the history of prices/);
-});

@@ -9,21 +9,14 @@ import { schema } from "../../../app/schema.ts";
 import { isUnshipped } from "../../../features/customers/unfinished-orders.ts";
 import { present } from "../../../lib/assert.ts";
 import { type OrderNumber, orderNumber, type Position } from "../../../lib/units.ts";
-import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { numbersOf } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import {
-  balancesSince,
-  connectorsSince,
-  customerKeysSince,
-  safeDefaultsSince,
-} from "../../../market/versions.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
   type NodeHttpContext,
@@ -102,7 +95,6 @@ export const api = featureApi({
       summary:
         "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/erasure.md). It is refused while one of their orders is not yet shipped, or a refund may be unpaid. If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
       allow: allowOperators(),
-      since: 4,
       body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),
       reply: data(
         reply(
@@ -125,11 +117,10 @@ export const api = featureApi({
             malformed("customer must be a text, unless order or hold replaces it; give exactly one of them"),
           );
         const purchase = order === undefined ? hold && { hold } : { order: orderNumber(order) };
-        const { rules } = context.replicas;
-        // Older rules cannot refuse an erasure, and a check by the front-end alone could be overtaken.
+        // The previous rules cannot refuse an erasure, and a check by the front-end alone could be overtaken.
         const tooEarly = force
-          ? purchase && rulesVersionProblem(rules, connectorsSince)
-          : rulesVersionProblem(rules, safeDefaultsSince, "an erasure without force");
+          ? undefined
+          : rulesVersionProblem(context.replicas.rules, safeDefaultsSince, "an erasure without force");
         if (tooEarly !== undefined) return respondProblem(http, tooEarly);
         void eraseCustomer(context, http, { customer: customer ?? "", purchase, after, force });
       },
@@ -208,8 +199,7 @@ async function eraseCustomer(
       ...(!force && { ifFinished: { linkedOrders } }),
       ...(by && { by }),
     };
-    const later = hasRulesVersion(context.replicas.rules, balancesSince) && ({ sharedNotes: true } as const);
-    const done = await submitCommand(context, { kind: "forget-customer", ...command, ...later });
+    const done = await submitCommand(context, { kind: "forget-customer", ...command, sharedNotes: true });
     recordWait(http, "commit", askedMs);
     if (done?.kind === "refused") {
       const isUnfinished = done.refusal.reason === "orders-unfinished";
@@ -252,9 +242,6 @@ async function findCustomerRecords(
   { customer, after }: ErasureRequest,
   rowsMax: number,
 ): Promise<CustomerRecords> {
-  // Newer rules versions also erase other spellings of the customer's name. Older ones erase only exact matches.
-  const isErased = (row: PersonalRow): boolean =>
-    reads.hasRules(customerKeysSince) || row.customer === customer;
   const orders = new Set<OrderNumber>();
   const changes = new Set<Position>();
   const untilMs = context.now() + listLimits.continueMs;
@@ -264,8 +251,7 @@ async function findCustomerRecords(
     next = page.next;
     for (const row of page.rows) {
       for (const change of row.changes) {
-        const personal = personalRowOf(schema, change);
-        if (personal === undefined || !isErased(personal)) continue;
+        if (personalRowOf(schema, change) === undefined) continue;
         if (change.kind === "order-placed" || change.kind === "order-cancelled")
           orders.add(change.order.number);
         else changes.add(row.position);

@@ -168,17 +168,13 @@ for (let seed = firstSeed; seed < firstSeed + byDepth(1, 1, 40); seed++)
   });
 
 test("an address that confirmed an erased hold under rules 12 is there for shipping, and can then be erased", async (t) => {
-  const shop = await shopFor(t, { rules: allocationsSince });
+  const shop = await shopFor(t, { replayedRules: allocationsSince });
   await shop.add("cup", { quantity: 1, requiresShipping: true });
   const { id } = await shop.ok("POST /holds", { name: "cup", quantity: 1, customer: "ann" });
   await erase(shop, { customer: "ann" });
   const metadata = { address: "1 Elm Street" };
   const { number } = await shop.ok(`POST /holds/${id}/confirm`, { metadata });
   assert.deepEqual((await shop.ok(`GET /orders/${number}`)).metadata, metadata);
-  assert.match(
-    (await shop.send("POST /customers/forget", { hold: id, force: true })).error.message,
-    /does not support this request yet/,
-  );
   await shop.upgrade();
   assert.deepEqual((await shop.ok("POST /customers/forget", { hold: id, force: true })).unshipped, [number]);
   assert.doesNotMatch((await readFeed(shop)) + (await readStoredBytes(t, shop)), /Elm Street/i);

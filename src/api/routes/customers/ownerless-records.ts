@@ -12,7 +12,6 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { hasPersonalTexts, personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { journalSince } from "../../../market/versions.ts";
 import { type ChangeSelection, type TableReads, TableRefused } from "../../http/exports/table-reads.ts";
 import { listLimits } from "../../http/request/limits.ts";
 import { malformed, orderNotFound } from "../../http/request/problem.ts";
@@ -61,7 +60,7 @@ async function findNamed(
     requireOwnerless(state.order, "order");
     return named;
   }
-  const [remembered] = await reads.readFeatureRows({ kind: "hold", ...named }, holdRow, journalSince);
+  const [remembered] = await reads.readFeatureRows({ kind: "hold", ...named }, holdRow);
   const hold = remembered ?? holdsIn(await readAll(reads, { key: named.hold })).at(-1);
   if (hold === undefined) throw new TableRefused(refusalToProblem(context, { reason: "hold-not-found" }));
   requireOwnerless(hold, "hold");

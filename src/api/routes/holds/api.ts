@@ -5,7 +5,6 @@ import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { toJson } from "../../../lib/json-text.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { salesSince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { readRows } from "../../http/reads/decoding.ts";
@@ -16,7 +15,6 @@ import {
   uncachedHeaders,
 } from "../../http/reads/read-services.ts";
 import { allowOperators, allowScopesOrOpenMarket, callerAudience } from "../../http/request/caller.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
   readDeadlineMs,
@@ -81,9 +79,7 @@ function lookUpHold({ context, http, parameter: hold, consistency }: Call<Hash12
       // If the hold is no longer in memory, a replica can search for it on disk. That is expensive, so only the shop's
       // own callers may trigger it.
       const isSearched =
-        row === undefined &&
-        hasRulesVersion(context.replicas.rules, salesSince) &&
-        http.caller.lacks(allowOperators("read", "checkout")) === undefined;
+        row === undefined && http.caller.lacks(allowOperators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
       return findHoldInJournal(context, readDeadlineMs(http), hold, position, (found) =>
         found ? show(found.hold) : failRead(http, consistency),
@@ -150,7 +146,6 @@ const routes: readonly Route<HoldLimits>[] = [
   route("GET /holds", {
     summary: "List active holds, oldest first.",
     allow: { ...allowOperators("read", "checkout"), buyers: true },
-    since: stockSince,
     query: holdFilters,
     reply: page(holdReply),
     handle: listHolds,
@@ -159,7 +154,6 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Release the active holds that match all given conditions, oldest first. One request might not release them all. It stops once the released holds have 2,000 lines in total, or once it has released a hold that Bazaar made for a customer on a waiting list. While the reply's `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
-    since: stockSince,
     body: bulkReleaseBody,
     reply: data(namedSchema("ReleasedHolds", reply({ released: integer, remaining: integer }))),
     changes: { commands: ["release-holds"], counter: holdCounter },
@@ -171,7 +165,6 @@ const routes: readonly Route<HoldLimits>[] = [
   route("GET /holds/:id", {
     summary: "Get a hold by its id. Its `status` says whether it is still active.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
-    since: 4,
     parameter: holdIdPathParameter,
     query: freshnessParameters,
     reply: data(holdReply),
@@ -240,8 +233,6 @@ const routes: readonly Route<HoldLimits>[] = [
       const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
       const refused = adjustments.length > 0 ? call.http.caller.lacks(allowOperators("checkout")) : undefined;
       if (refused !== undefined) return rejectRequest(call.http, refused);
-      // Leave the hold's `version` out of the command if it is 1, the default, so that replicas with older rules can
-      // still decode the command.
       const request = {
         hold: call.parameter,
         ...others,

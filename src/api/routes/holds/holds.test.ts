@@ -193,28 +193,6 @@ test("a hold's default duration is capped at the maximum duration that is config
   assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
 });
 
-test("requests for holds get 503 until the market adopts a rules version that supports holds", async (t) => {
-  const world = await startWorldForTest(t, { rules: 3 });
-  const path = `/holds/${"0".repeat(32)}`;
-  const answers = [
-    await world.post("/holds", oneFishOrder),
-    await world.get(path),
-    await sendRequest(world, "DELETE", path),
-    await sendRequest(world, "POST", `${path}/confirm`),
-  ];
-  for (const answer of answers) {
-    assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
-    assert.match(answer.body.error?.message ?? "", /does not support this request yet/);
-  }
-  world.market.adoptLatestRules();
-  world.replicas[0]?.lead(2, 1, true);
-  await until(
-    "the rules are known",
-    () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
-  );
-  assert.equal((await world.post("/holds", oneFishOrder)).status, 200);
-});
-
 test("without a leader, reading a hold requires `consistency=stale`, even if the hold has ended", async (t) => {
   const world = await startWorldForTest(t, { replicas: 3 });
   const leader = present(world.replicas[2], "the leader");
@@ -347,17 +325,15 @@ for (const when of ["before", "after"])
     assert.doesNotMatch(JSON.stringify(await make()), /Ada|basket|Leeds/);
   });
 
-test("under rules without an index of holds, a repeated request finds the customer of a hold that has left memory", async (t) => {
-  const world = await startWorldForTest(t, { rules: 7 });
+test("a repeated request finds the customer of a hold that ended under rules without an index of holds", async (t) => {
+  const world = await startWorldForTest(t);
+  const rows = world.market.rows.bind(world.market);
+  // As before rules 8, a search of the journal by the hold's id finds nothing.
+  world.market.rows = (query, at) =>
+    rows(query.kind === "changes" && query.key ? { ...query, key: [0, 0, 0, 0] } : query, at);
   const make = () => world.post("/holds", { ...oneFishOrder, customer: "Ada" }, withIdempotencyKey("make"));
   const { body } = await make();
   advanceClock(world, 25 * 60 * 60);
   assert.equal((await world.get(`/holds/${body.data.id}`)).status, 404);
-  const { mock } = t.mock.method(world.market, "rows");
   assert.deepEqual((await make()).body, body);
-  // Replicas of that age cannot search the journal by a hold's id.
-  assert.deepEqual(
-    mock.calls.flatMap(({ arguments: [query] }) => (query.kind === "changes" ? [query.key] : [])),
-    [undefined],
-  );
 });

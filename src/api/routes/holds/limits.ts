@@ -2,9 +2,7 @@
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
-import { integritySince, salesSince } from "../../../market/versions.ts";
 import { allowOperators } from "../../http/request/caller.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -36,23 +34,16 @@ const holdLongerThanADayProblem = malformed(
  * Returns the longest that this caller may hold units, in seconds. A caller without a token gets the buyers' shorter
  * limit, but a caller with an invalid token gets an error.
  */
-export function longestHoldSeconds(
-  { context, http }: AnyCall,
-  limits: HoldLimits,
-  requested = 0,
-): number | Problem {
+export function longestHoldSeconds({ http }: AnyCall, limits: HoldLimits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return holdLongerThanADayProblem;
-  const knowsLong = requested > ticksByDefault || hasRulesVersion(context.replicas.rules, salesSince);
-  const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
+  const { ticksMax } = limits;
   const refused = http.caller.lacks(allowOperators("checkout"));
   if (refused === undefined) return ticksMax;
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, buyerHoldSecondsMax);
 }
 
 /** Returns the time limit for units that this caller adds to an existing hold. The shop itself has no such limit. */
-export function holdTimeLimitForAddedUnits({ context, http }: AnyCall): { readonly ticksMax?: number } {
-  const isLimited =
-    hasRulesVersion(context.replicas.rules, integritySince) &&
-    http.caller.lacks(allowOperators("checkout")) !== undefined;
+export function holdTimeLimitForAddedUnits({ http }: AnyCall): { readonly ticksMax?: number } {
+  const isLimited = http.caller.lacks(allowOperators("checkout")) !== undefined;
   return isLimited ? { ticksMax: buyerHoldSecondsMax } : {};
 }

@@ -155,23 +155,22 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     await ok(...pay());
   });
 
-  for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
-    test(`under rules version ${rules}, a buyer who pays after their hold expired ${contents ? "gets no" : "gets"} units if the bundle has since changed or the item now has a queue`, async (t) => {
-      const { ok, send, add, pay, world } = await startShopWithHold(t, { rules });
-      await add("Box", { uses: [{ name: "FishCo" }] });
-      const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });
-      world.market.tick(2);
-      await ok("PATCH /stocks/Box", { uses: [{ name: "FishCo", units: 3 }] });
-      await ok("POST /sales", { name: "drop", items: ["Rare"] });
-      const replies = [
-        await send(`POST /holds/${box.id}/confirm`, { ifExpired: "retake" }),
-        await send(...pay()),
-      ];
-      assert.deepEqual(
-        replies.map(({ data, error }) => data?.status ?? error.cause),
-        [contents ?? "filled", queue ?? "filled"],
-      );
-    });
+  test("a buyer who pays after their hold expired gets no units if the bundle has since changed or the item now has a queue", async (t) => {
+    const { ok, send, add, pay, world } = await startShopWithHold(t);
+    await add("Box", { uses: [{ name: "FishCo" }] });
+    const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });
+    world.market.tick(2);
+    await ok("PATCH /stocks/Box", { uses: [{ name: "FishCo", units: 3 }] });
+    await ok("POST /sales", { name: "drop", items: ["Rare"] });
+    const replies = [
+      await send(`POST /holds/${box.id}/confirm`, { ifExpired: "retake" }),
+      await send(...pay()),
+    ];
+    assert.deepEqual(
+      replies.map(({ data, error }) => data?.status ?? error.cause),
+      ["contents-changed", "not-admitted"],
+    );
+  });
 
   test("a late payment needs no waiting-room ticket if its hold was made during the sale", async (t) => {
     const { ok } = await shopFor(t);
@@ -189,8 +188,5 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     );
     const { ok } = await shopFor(t, { longestHold: long.expiresIn });
     assert.equal((await ok("POST /holds", long)).expiresAt, "2026-01-15T00:00:00.000Z");
-    const older = await shopFor(t, { longestHold: long.expiresIn, rules: 7 });
-    await older.ok("POST /holds", { ...long, expiresIn: 60 });
-    assert.equal((await older.send("POST /holds", long)).error.code, 503);
   });
 });

@@ -11,11 +11,9 @@ import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { copyReferenceAndCustomer } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRowOf, withoutCustomer } from "../../../market/changes/erased-rows.ts";
-import { salesSince } from "../../../market/versions.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import { findHoldInJournal } from "./recorded-hold.ts";
 
@@ -56,7 +54,6 @@ export function completeReplayedHold<Reply extends { readonly hold: HoldRow }>(
     if (found.kind !== "rows") return complete(undefined);
     const remembered = tryReadRows(found.rows, holdRow)?.[0];
     if (remembered !== undefined && !mayHavePaymentReference(remembered)) return complete(remembered);
-    if (!hasRulesVersion(replicas.rules, salesSince)) return completeFromCreation();
     return findHoldInJournal({ replicas }, deadlineMs, answered.hold, found.position, (search) => {
       if (search === undefined) return complete(undefined);
       const { hold, ended } = search;

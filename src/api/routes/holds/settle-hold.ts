@@ -9,17 +9,14 @@ import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import { position } from "../../../lib/units.ts";
 import { isErased, wasCorrectedTo } from "../../../market/money/order-payment.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
-import { connectorsSince, salesSince } from "../../../market/versions.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   readDeadlineMs,
   recordWait,
-  rejectRequest,
   respondProblem,
   runRequestStep,
 } from "../../http/request/http-context.ts";
-import { problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { problem } from "../../http/request/problem.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
 import { findHoldInJournal } from "./recorded-hold.ts";
 
@@ -58,8 +55,6 @@ function orderForPayment(
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
   const { context, http } = call;
   const { replicas } = context;
-  const early = rulesVersionProblem(replicas.rules, salesSince, "ifExpired");
-  if (early !== undefined) return rejectRequest(http, early);
   const deadlineMs = readDeadlineMs(http);
   const askedMs = context.now();
   const send = (searched: number, recorded: number, hold: HoldRow | undefined): void =>
@@ -69,8 +64,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
         {
           kind: "settle-hold",
           ...request,
-          ...(hasRulesVersion(replicas.rules, connectorsSince) &&
-            orderOfOtherPayment(hold, request.reference)),
+          ...orderOfOtherPayment(hold, request.reference),
           searched: position(searched),
           recorded: position(recorded),
         },

@@ -193,17 +193,12 @@ test("an import with an empty body, no recognised columns or invalid parameters 
   assert.equal(status, 415, "a page of another site may send this without asking");
 });
 
-test("an import gets 401 without the operator's token, and 503 if the market's rules version is too old", async (t) => {
+test("an import gets 401 without the operator's token", async (t) => {
   const guarded = await startWorldForTest(t, { token: "secret" });
   const url = "/stocks/import";
   assert.equal(
     (await fetchAnswer(guarded.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
     401,
-  );
-  const older = await startWorldForTest(t, { rules: 3 });
-  assert.equal(
-    (await fetchAnswer(older.url + url, { method: "POST", body: "name,price\nA,1\n" })).status,
-    503,
   );
 });
 

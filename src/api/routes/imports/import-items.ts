@@ -5,26 +5,21 @@
  *
  * The type `Problem` is an HTTP error, while `findings.problems` are the errors in the file.
  *
- * A market's rules have a version. A constant such as `stockSince` is the first version that has a certain feature, and
- * `rulesVersionProblem` returns an error unless the market is known to have that version.
- *
  * The parameter `delivery` gives a delivery a name. The market remembers the name, so that sending the same file again
  * does not add its units twice.
  */
 
 import { type AddedDelivery, nameTakenBy } from "../../../features/imports/deliveries.ts";
 import type { Position } from "../../../lib/units.ts";
-import { accessSince, connectorsSince, integritySince, stockSince } from "../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
   type NodeHttpContext,
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import { malformed, type Problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { malformed, type Problem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
@@ -69,8 +64,8 @@ export class ItemImporter {
 
   import(call: Call<undefined, ImportOptions>): void {
     const { http, query: options } = call;
-    const parameterProblem = this.#parameterProblem(options);
-    if (parameterProblem) return respondProblem(http, parameterProblem);
+    const refused = parameterProblem(options);
+    if (refused) return respondProblem(http, refused);
     return this.#oneImportAtATime.run(http, (bytes) =>
       this.#importFile(http, bytes, options).catch((error: unknown) =>
         error instanceof TableUnavailable
@@ -80,30 +75,13 @@ export class ItemImporter {
     );
   }
 
-  /** Returns an error if the parameters contradict each other, or need newer rules than the market has. */
-  #parameterProblem(options: ImportOptions): Problem | undefined {
-    const { rules } = this.#context.replicas;
-    const contradiction = jobProblem(options);
-    if (contradiction) return malformed(contradiction);
-    if (options.delivery) {
-      const rulesTooOld = rulesVersionProblem(rules, connectorsSince, "deliveries");
-      if (rulesTooOld) return rulesTooOld;
-      if (options.setStock) return fileRefusedHttpError([countAndDeliveryFinding]);
-    }
-    return options.note ? rulesVersionProblem(rules, accessSince, "notes") : undefined;
-  }
-
   async #importFile(http: NodeHttpContext, bytes: Uint8Array, options: ImportOptions): Promise<void> {
     const context = this.#context;
     const { dryRun = false, delivery: deliveryName } = options;
     const planned = await planImport(context, bytes, options);
     // Instead of a plan, `planImport` may return an array of the errors that prevent one.
     if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
-    const { findings, writer } = planned.plan;
-    const rulesTooOld =
-      writer.hasProductsBundlesOrLocations &&
-      rulesVersionProblem(context.replicas.rules, stockSince, "products, uses and locations");
-    if (rulesTooOld) return respondProblem(http, rulesTooOld);
+    const { findings } = planned.plan;
     if (!dryRun && findings.problemCount > 0)
       return respondProblem(http, fileRefusedHttpError(findings.problems, findings.problemCount));
 
@@ -135,9 +113,8 @@ export class ItemImporter {
     const note = options.note ?? (deliveryName && shortenText(`Delivery ${deliveryName}`));
     // `writer` holds the planned changes, encoded in `parts` of one command each.
     const { findings, writer } = planned.plan;
-    // A dry run is submitted too, so that the market checks it without applying it. Older rules lack that check.
-    const canSubmit = !dryRun || hasRulesVersion(context.replicas.rules, integritySince);
-    if (findings.problemCount > 0 || writer.parts.length === 0 || !canSubmit) return undefined;
+    if (findings.problemCount > 0 || writer.parts.length === 0) return undefined;
+    // A dry run is submitted too, so that the market checks it without applying it.
     const actor = actorForCommands(context, http, note);
     return await submitImport(context, writer.parts, actor, dryRun, planned.delivery?.deliveryToStore);
   }
@@ -153,4 +130,11 @@ export class ItemImporter {
     // Apply the rest before answering.
     return dryRun ? undefined : await applyCommittedImport(this.#context);
   }
+}
+
+/** Returns an error if the parameters contradict each other. */
+function parameterProblem(options: ImportOptions): Problem | undefined {
+  const contradiction = jobProblem(options);
+  if (contradiction) return malformed(contradiction);
+  return options.delivery && options.setStock ? fileRefusedHttpError([countAndDeliveryFinding]) : undefined;
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   startWorldForTest,
-  statusAndReason,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { readRecords } from "../../imports/read/table-records.ts";
@@ -224,13 +223,6 @@ test("a row with an invalid `uses`, `options` or `product terms` cell is refused
       await importErrorMessage(world, `name,price,product,options,product terms,uses\n${rows}\n`),
       cause,
     );
-});
-
-test("under rules version 6, a simple file is imported, but a file with products, bundles or locations gets 503", async (t) => {
-  const world = await startWorldForTest(t, { rules: 6 });
-  assert.equal((await importSuccessfully(world, "name,price\nA,1\n")).added, 1);
-  assert.deepEqual(statusAndReason(await postImport(world, shopCsv)), [503, "unavailable"]);
-  assert.match(await exportItemsText(world), /\r\nA,,,,1,0,/);
 });
 
 test("an import finds all matching items even if the catalog returns only one item per reply", async (t) => {

@@ -15,9 +15,7 @@
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
-import { connectorsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { Finding, finding, phrase } from "../../imports/findings/finding.ts";
 import { isReceiveOrCount, type Job, stopsImport, unanswered } from "../../imports/findings/job.ts";
@@ -56,9 +54,7 @@ export async function planImport(
   const job = jobOf(options);
   const { location, delivery: deliveryName, skipUnknown = false, similar = "ask" } = options;
   const tables = await TableReads.open(context);
-  // Whether all replicas of the market support the features that came with the version `since`.
-  const hasRules = (since: number): boolean => hasRulesVersion(context.replicas.rules, since);
-  const lookup = createMarketLookup(tables, hasRules);
+  const lookup = createMarketLookup(tables);
 
   // 1. Check what the request says about locations.
   const mayAddLocations = !isReceiveOrCount(job);
@@ -74,7 +70,6 @@ export async function planImport(
     decimals,
     userColumnMapping: options.column ?? new Map(),
     ...(options.decimal && { decimalMark: options.decimal === "comma" ? "," : "." }),
-    marketLacksShipping: !hasRules(integritySince),
     correctedNames: new Map(corrections.flatMap(({ names }) => [...names])),
     // Whether the market has, or will have, other locations than `default`.
     hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
@@ -217,8 +212,8 @@ function createTally(
   return { delivery: undefined, tally: new CountTally(job.answers, isCountLocationKnown) };
 }
 
-/** Looks up a delivery that the market has received. Markets store deliveries from rules version `connectorsSince`. */
+/** Looks up a delivery that the market has received. */
 export async function readDelivery(tables: TableReads, name: string): Promise<AddedDelivery | undefined> {
   const query = { kind: "stock-delivery", foldedName: foldDeliveryName(name) } as const;
-  return (await tables.readFeatureRows(query, deliveriesTable.row, connectorsSince))[0];
+  return (await tables.readFeatureRows(query, deliveriesTable.row))[0];
 }

@@ -203,14 +203,6 @@ test("an import refuses a name that contains terminal colour codes", async (t) =
     assert.match(await importErrorMessage(world, body), /Line 2: .*control character/);
 });
 
-test("importing Shopify files works under rules version 8, although that version does not store Shopify's Handle column", async (t) => {
-  const world = await startWorldForTest(t, { rules: 8 });
-  await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"), "?dryRun=true");
-  await importSuccessfully(world, shopifyProductsFile("jug,Jug,,,5,2"));
-  await importSuccessfully(world, shopifyInventoryFile("jug,Jug,Default Title,,3"), setStockQuery);
-  assert.deepEqual(await describeImportedItems(world), ["Jug: 3 at 5"]);
-});
-
 for (const heading of ["quantity", "quantity @ north"])
   test(`importing an export twice applies an edit to the "${heading}" column only once, even if units were written off after the export`, async (t) => {
     const world = await startWorldForTest(t);

@@ -69,10 +69,6 @@ test("an import sets `requiresShipping` from the physical or digital product typ
       file,
     );
   }
-  assert.equal(
-    (await importSuccessfully(await startWorldForTest(t, { rules: 8 }), filesWithShippingColumn[0])).added,
-    2,
-  );
 });
 
 test('an imported WooCommerce variation marked "virtual" needs no shipping, even if the market\'s default for new items is to ship', async (t) => {

@@ -2,7 +2,6 @@
 
 import { itemDefaultsRow } from "../../../features/items/item-defaults.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { integritySince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -43,7 +42,6 @@ export const api = featureApi({
     route("GET /item-defaults", {
       summary: "Get the default settings of new items and sales, such as whether an item requires shipping.",
       allow: allowOperators("read", "stock"),
-      since: integritySince,
       query: {},
       reply: defaultsReply,
       handle: ({ context, http }) =>

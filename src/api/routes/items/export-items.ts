@@ -4,7 +4,6 @@ import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import { optionalColumnTerms } from "../../../market/items/term-declarations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import { byteOrderMark, type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
 import { formatExportedCell } from "../../imports/interpret/columns/exported-item.ts";
@@ -35,8 +34,8 @@ export async function* exportItems(
   }
   const [all, [hasLinks], isNeeded] = await Promise.all([
     reads.locations(),
-    reads.readFeatureRows({ kind: "has-links" }, boolean, stockSince),
-    reads.readFeatureRows({ kind: "export-columns" }, boolean, integritySince),
+    reads.readFeatureRows({ kind: "has-links" }, boolean),
+    reads.readFeatureRows({ kind: "export-columns" }, boolean),
   ]);
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
   const shownTerms = [...fixedSaleTermColumns, ...optionalColumnTerms.filter((_, i) => isNeeded[i])];

@@ -201,8 +201,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
       ...(!isEmpty(texts) && { texts }),
     } as const;
     if (onHand === undefined && expected === undefined)
-      // If the request uses only fields that the first rules version had, send the old command, which every market
-      // understands.
+      // A stored reply is found by the command's content, so these fields must always give the command `change-item`.
       return (terms ?? texts.name) === undefined && isEmpty(later)
         ? { kind: "change-item", ...amounts, ...texts }
         : edit;

@@ -3,7 +3,6 @@
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { tryReadReply } from "../../http/reads/decoding.ts";
 import { recordWait, rejectRequest } from "../../http/request/http-context.ts";
-import { rulesVersionProblem } from "../../http/request/problem.ts";
 import type { Call, NewCommand } from "../../http/route.ts";
 import { actorForCommands, getOutcomeCounts, submit } from "../../http/route.ts";
 import type { Reader } from "../../http/schemas/reader.ts";
@@ -39,9 +38,8 @@ function submitItemCommand<Body extends { readonly note?: string }>(
     const submitCleaned = (): void => {
       const body = readValue(schema, given);
       if ("status" in body) return rejectRequest(http, body);
-      const early = "sku" in body.value ? rulesVersionProblem(context.replicas.rules, 2, "skus") : undefined;
       const { note, ...fields } = body.value;
-      return early === undefined ? submit(call, commandFor(fields), { note }) : rejectRequest(http, early);
+      return submit(call, commandFor(fields), { note });
     };
     const identity = identityUnderRulesV1(context, http);
     const uncleaned = identity && readValue(original, given);

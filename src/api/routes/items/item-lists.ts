@@ -8,17 +8,14 @@ import type { ItemRank, ItemSortOrder } from "../../../market/items/item-ranking
 import { itemRankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { allocationsSince, integritySince, stockSince, wordSearchSince } from "../../../market/versions.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { encodeItemCursor, renderItemPage } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import { callerAudience } from "../../http/request/caller.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { addPositionHeader, rejectRequest } from "../../http/request/http-context.ts";
 import type { Problem } from "../../http/request/problem.ts";
-import { describeValue, malformed, problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { describeValue, malformed, problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
-import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, oneOfWords, sku, text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
@@ -72,17 +69,7 @@ export function listItems({
   const audience = callerAudience(http.caller);
   if (filters.sort === "sales" && audience === "public-without-figures")
     return rejectRequest(http, figuresHiddenProblem);
-  // Ask the replica to leave out hidden items only if the market's rules version is known to support that. Otherwise
-  // `context.items` removes them from the reply.
-  const isPublic = audience !== "staff" && hasRulesVersion(context.replicas.rules, integritySince);
-  // During an upgrade, `q` searches only names and titles, and only for its whole text.
-  const skus = filters.searchSkus && {
-    searchSkus: hasRulesVersion(context.replicas.rules, allocationsSince),
-  };
-  const words = filters.searchWords && {
-    searchWords: hasRulesVersion(context.replicas.rules, wordSearchSince),
-  };
-  const list = buildItemsQuery({ ...filters, ...skus, ...words, ...(isPublic && { isPublic }) }, context);
+  const list = buildItemsQuery(audience === "staff" ? filters : { ...filters, isPublic: true });
   if ("status" in list) return rejectRequest(http, list);
   const nextOf = list.query.kind === "ranked-items" ? sortCursorEncoder(list.query.sort) : undefined;
   return context.items.read({
@@ -98,7 +85,7 @@ export function listItems({
   });
 }
 
-function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteContext): ItemsQuery | Problem {
+function buildItemsQuery(filters: ItemFilters): ItemsQuery | Problem {
   const { sku, sort, maxQuantity, retired } = filters;
   if (sku !== undefined) {
     const other = Object.keys(itemFilters).find((name) => name !== "sku" && name in filters);
@@ -106,15 +93,9 @@ function buildItemsQuery(filters: ItemFilters, { replicas: { rules } }: RouteCon
       return malformed(
         `sku selects a single item and cannot be combined with other filters; leave ${other} out`,
       );
-    return (
-      rulesVersionProblem(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined }
-    );
+    return { query: { kind: "sku", sku }, limit: 1, cacheable: undefined };
   }
-  const early =
-    filters.product === undefined ? undefined : rulesVersionProblem(rules, stockSince, "products");
-  if (early !== undefined) return early;
-  if ((sort ?? maxQuantity ?? retired) === undefined) return itemsByIdQuery(filters);
-  return rulesVersionProblem(rules, 4, "this filter") ?? sortedItemsQuery(filters);
+  return (sort ?? maxQuantity ?? retired) === undefined ? itemsByIdQuery(filters) : sortedItemsQuery(filters);
 }
 
 const filterConditions = ({ topic, q, product, isPublic, searchSkus, searchWords }: ItemFilters) => ({

@@ -5,7 +5,6 @@ import { transferForApi } from "../../../features/items/locations.ts";
 import { hasRepeatedName } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators, allowVisitors } from "../../http/request/caller.ts";
@@ -61,7 +60,6 @@ export const api = featureApi({
       summary:
         "List the locations, oldest first. Unless an order names its locations in `from`, Bazaar looks for its units at the locations in this sequence.",
       allow: allowVisitors,
-      since: stockSince,
       query: {},
       reply: data(array(locationReply)),
       handle: ({ context, http }) =>
@@ -72,7 +70,6 @@ export const api = featureApi({
     route("POST /locations", {
       summary: "Add a location. It cannot be changed or removed later.",
       allow: allowOperators("stock"),
-      since: stockSince,
       body: annotate(object("a location", { name: newText, sells: isSellableField }), {
         title: "NewLocation",
         examples: [{ name: "north" }],
@@ -85,7 +82,6 @@ export const api = featureApi({
       summary:
         "Move units that are neither held nor sold to another location. If any line has too few units, nothing moves.",
       allow: allowOperators("stock"),
-      since: stockSince,
       body: transferBody,
       reply: data(transferReply),
       changes: { commands: ["transfer"], counter: locationChangeCounter },

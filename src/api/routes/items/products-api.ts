@@ -5,11 +5,9 @@
 
 import { productForApi, productRow } from "../../../features/items/products.ts";
 import { editableProductTermNames } from "../../../market/items/term-declarations.ts";
-import { integritySince, stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators, allowVisitors, isPublicCaller } from "../../http/request/caller.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { route, submit } from "../../http/route.ts";
 import { newName, text } from "../../http/schemas/fields.ts";
 import {
@@ -78,14 +76,12 @@ export const api = featureApi({
       summary:
         "Get the purchase limits and sale dates that a product's variants share. To list the variants, filter the items by `product`.",
       allow: allowVisitors,
-      since: stockSince,
       parameter: productPathParameter,
       query: {},
       reply: data(productReply),
       errors: ["product-not-found"],
       handle({ context, http, parameter: product }) {
-        const mayHide = hasRulesVersion(context.replicas.rules, integritySince);
-        const kind = mayHide && isPublicCaller(http.caller) ? "public-product" : "product";
+        const kind = isPublicCaller(http.caller) ? "public-product" : "product";
         serveLinearizableQuery(context, http, { kind, product }, productRow, ([row]) =>
           row === undefined
             ? refusalToProblem(context, { reason: "product-not-found", product })
@@ -97,7 +93,6 @@ export const api = featureApi({
       summary:
         "Rename a product, set its limits or sale dates, or retire it so that its variants are no longer sold. A product's purchase limit applies to the units of all its variants together. The value `null` removes a setting.",
       allow: allowOperators("stock"),
-      since: stockSince,
       parameter: productPathParameter,
       body: productChangeBody,
       reply: data(productReply),

@@ -96,30 +96,6 @@ describe("products (groups of variants)", { concurrency: true }, () => {
   });
 });
 
-test("under rules version 6, requests that involve products, bundles, locations or editing a hold's lines get 503", async (t) => {
-  const { send } = await shopFor(t, { rules: 6 });
-  const item = { name: "New", priceMinor: 1, quantity: 1 };
-  const order = { name: "FishCo", quantity: 1, split: false };
-  const hold = `/holds/${"0".repeat(32)}`;
-  const calls = [
-    ["POST /stocks", { ...item, product: "Air" }],
-    ["POST /stocks", { ...item, location: "north" }],
-    ["PATCH /stocks/1", { uses: null }],
-    ["PATCH /stocks/1", { product: null }],
-    ["PATCH /stocks/1", { delta: 1, location: "default" }],
-    ["GET /stocks?product=Air"],
-    ["POST /orders", order],
-    ["POST /orders/batch", { orders: [order] }],
-    ["POST /holds", order],
-    [`PATCH ${hold}`, bodyWithLines({ FishCo: 1 })],
-    [`POST ${hold}/confirm`, { totalMinor: 0 }],
-    ["POST /orders/0/return", { lines: [{ line: 0, quantity: 1 }], location: "default" }],
-    ["GET /holds"],
-    ["GET /locations"],
-  ] as const;
-  for (const [request, body] of calls) assert.equal((await send(request, body)).error?.code, 503, request);
-});
-
 test("with searchWords, q finds the items that have all of its words", async (t) => {
   const { add, ok } = await shopFor(t);
   await add("Hoodie - M / Red", { quantity: 1, sku: "HD-7" });

@@ -1,6 +1,5 @@
 /** `GET /live`: streams the stock of an item or product to browsers, as server-sent events. */
 
-import { stockSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowVisitors, isPublicCaller } from "../../http/request/caller.ts";
 import { rejectRequest } from "../../http/request/http-context.ts";
@@ -27,7 +26,6 @@ export const api = featureApi<LiveStreams>({
       summary:
         "Watch how many units of an item, or of each variant of a product, can be bought. The reply is a stream of server-sent events: one at once, and up to four a second while the stock changes.",
       allow: allowVisitors,
-      since: stockSince,
       query: {
         name: parameter("The name of the item to watch. Send either this or `product`.", text),
         product: parameter("The name of a product, to watch all its variants that are not retired.", text),

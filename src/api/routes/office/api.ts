@@ -2,7 +2,6 @@
 
 import { readFile } from "node:fs/promises";
 import { programFolder } from "../../../lib/module-url.ts";
-import { accessSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowEverybody } from "../../http/request/caller.ts";
 import { respond, respondProblem } from "../../http/request/http-context.ts";
@@ -28,7 +27,6 @@ export const api = featureApi({
     route("GET /office", {
       summary: "Get the web page of the back office. It shows no data until you sign in with a key.",
       allow: allowEverybody,
-      since: accessSince,
       reply: { "text/html": string },
       errors: ["not-found"],
       handle({ http }) {

@@ -14,33 +14,32 @@ const patch = fc.record(
   { requiredKeys: ["metadata"] },
 );
 
-for (const rules of [12, 13])
-  for (const list of ["orders", "holds"])
-    test(`under rules ${rules}, patches of ${list} cause the right events, and their repeats none`, async (t) => {
-      const { ok, add } = await shopFor(t, { rules });
-      await add("Mug", { quantity: 9 });
-      const { id, number = id } = await ok(`POST /${list}`, purchase);
-      const countChanges = async (): Promise<number> => (await ok("GET /changes?after=0&limit=1000")).length;
-      const patches = fc
-        .sample(patch, { seed: 1, numRuns: 30 })
-        .map(({ note, ...body }, i) => (list === "orders" && i % 3 === 0 ? { ...body, note } : body));
-      const send = (i: number) =>
-        ok(`PATCH /${list}/${number}`, patches[i], { "idempotency-key": `patch-${i}` });
-      const replies: { readonly metadata?: Record<string, string> }[] = [];
-      let expected = await countChanges();
-      for (const [i, body] of patches.entries()) {
-        replies.push(await send(i));
-        const isChanged = !isDeepStrictEqual(replies[i]?.metadata, replies[i - 1]?.metadata);
-        if (rules < 13 || isChanged || Reflect.get(body, "note")) expected++;
-        assert.equal(await countChanges(), expected, `patch ${i}`);
-        for (const [key, value] of Object.entries(body.metadata))
-          assert.equal(replies[i]?.metadata?.[key] ?? null, value);
-      }
-      // A hold's stored reply has no personal data, so its repeat shows the current metadata.
-      for (const [i, reply] of replies.entries())
-        assert.deepEqual(await send(i), list === "holds" ? replies.at(-1) : reply, `repeat ${i}`);
-      assert.equal(await countChanges(), expected);
-    });
+for (const list of ["orders", "holds"])
+  test(`patches of ${list} cause the right events, and their repeats none`, async (t) => {
+    const { ok, add } = await shopFor(t);
+    await add("Mug", { quantity: 9 });
+    const { id, number = id } = await ok(`POST /${list}`, purchase);
+    const countChanges = async (): Promise<number> => (await ok("GET /changes?after=0&limit=1000")).length;
+    const patches = fc
+      .sample(patch, { seed: 1, numRuns: 30 })
+      .map(({ note, ...body }, i) => (list === "orders" && i % 3 === 0 ? { ...body, note } : body));
+    const send = (i: number) =>
+      ok(`PATCH /${list}/${number}`, patches[i], { "idempotency-key": `patch-${i}` });
+    const replies: { readonly metadata?: Record<string, string> }[] = [];
+    let expected = await countChanges();
+    for (const [i, body] of patches.entries()) {
+      replies.push(await send(i));
+      const isChanged = !isDeepStrictEqual(replies[i]?.metadata, replies[i - 1]?.metadata);
+      if (isChanged || Reflect.get(body, "note")) expected++;
+      assert.equal(await countChanges(), expected, `patch ${i}`);
+      for (const [key, value] of Object.entries(body.metadata))
+        assert.equal(replies[i]?.metadata?.[key] ?? null, value);
+    }
+    // A hold's stored reply has no personal data, so its repeat shows the current metadata.
+    for (const [i, reply] of replies.entries())
+      assert.deepEqual(await send(i), list === "holds" ? replies.at(-1) : reply, `repeat ${i}`);
+    assert.equal(await countChanges(), expected);
+  });
 
 test("redundant patches neither count towards an order's limit of changes, nor are refused at it", async (t) => {
   const { ok, add, refused } = await shopFor(t);

@@ -86,7 +86,7 @@ for (const seed of [1, 2])
   });
 
 test("an order from before rules 13 exports today's sku, and a hold from then is sold with its sku", async (t) => {
-  const shop = await shopFor(t, { rules: 12 });
+  const shop = await shopFor(t, { replayedRules: 12 });
   await shop.add("Mug", { quantity: 9, requiresShipping: true, sku: "old" });
   await shop.ok("POST /orders", { sku: "old", quantity: 1 });
   const hold = await shop.ok("POST /holds", { sku: "old", quantity: 1 });

@@ -8,7 +8,6 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
 import { parcelAtLocation } from "../../../market/changes/parcel-at-location.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { correctionsSince, integritySince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
@@ -201,7 +200,6 @@ export const api = featureApi({
       summary:
         "List the orders that have units to ship, oldest first. If the orders are large, a page may have fewer of them than `limit` allows.",
       allow: allowOperators("read", "fulfill"),
-      since: integritySince,
       query: {
         after: parameter(
           "Only orders with a higher number. The URL in the reply's `Link` header sets it for the next page.",
@@ -221,7 +219,6 @@ export const api = featureApi({
       summary:
         "Get what a packer needs to know of an order, without its amounts. This also works after the order was shipped.",
       allow: allowOperators("read", "checkout", "fulfill"),
-      since: integritySince,
       parameter: orderPathParameter,
       query: {},
       reply: data(packingReply),
@@ -232,7 +229,6 @@ export const api = featureApi({
     route("POST /to-ship/import", {
       summary: `Record parcels from a table of up to ${parcelRowsMax} rows, as text or an .xlsx workbook. Its columns are \`order\` and \`tracking\`, and optionally \`location\`, \`line\`, \`quantity\` and \`status\`. Importing it again changes nothing.`,
       allow: allowOperators("checkout", "fulfill"),
-      since: correctionsSince,
       query: {
         dryRun: parameter(
           "If true, Bazaar checks the table against the orders, and records nothing. This does not check that each location has the units.",

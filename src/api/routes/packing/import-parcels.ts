@@ -9,9 +9,7 @@
 import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { slicesOfWork, workPerTurn } from "../../../market/values/work.ts";
-import { balancesSince } from "../../../market/versions.ts";
 import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import { respondData, respondProblem } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
 import { Finding } from "../../imports/findings/finding.ts";
@@ -91,16 +89,12 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
 /** Ships the parcels of all orders in the file, several orders at a time. */
 async function shipOrders(call: ImportCall, reads: TableReads, file: ParcelFile): Promise<OrderResult[]> {
   const waiting = [...Map.groupBy(file.rows, ({ order }) => order)].map(([order, rows]) => ({ order, rows }));
-  // A parcel can take its units from the locations on a pick list only if the market's rules have at least the version
-  // `balancesSince`. With older rules, no pick lists are read.
-  const pickListOf = hasRulesVersion(call.context.replicas.rules, balancesSince)
-    ? await readPickLists(reads, new Set(waiting.map(({ order }) => order)))
-    : undefined;
+  const pickListOf = await readPickLists(reads, new Set(waiting.map(({ order }) => order)));
   const withStates = (orders: readonly Omit<OrderWithRows, "state">[]): Promise<OrderWithRows[]> =>
     Promise.all(orders.map(async (each) => ({ ...each, state: await reads.order(each.order) })));
   // *Work* is estimated processor time, and `workPerTurn` is what one turn of the event loop may take.
   const workOf = ({ rows, state }: OrderWithRows): number => rows.length * workPerParcel(state);
-  const ship = (each: OrderWithRows) => shipOrder(call, reads, file, each, pickListOf?.(each.order));
+  const ship = (each: OrderWithRows) => shipOrder(call, reads, file, each, pickListOf(each.order));
   const results: OrderResult[] = [];
   try {
     for (let groupSize = 1; waiting.length > 0; ) {

@@ -4,7 +4,6 @@ import { payoutSettings } from "../../../features/orders/operation.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
-import { connectorsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
@@ -64,8 +63,7 @@ export const api = featureApi({
           for (const id of referencesBeforeCorrections(purchase.states))
             if ((await readSharers(reads, purchase, [id])).length === 0) former.push(id);
           const formerReferences = former.length > 0 ? former : undefined;
-          const version = reads.hasRules(connectorsSince) ? shown.version : undefined;
-          return respondData(http, JSON.stringify({ ...shown, version, formerReferences }), headers);
+          return respondData(http, JSON.stringify({ ...shown, formerReferences }), headers);
         }),
     }),
     route("GET /purchases", {

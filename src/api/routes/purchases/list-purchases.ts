@@ -6,12 +6,10 @@ import { isUnsettled, linkedOrders } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { connectorsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
-import { addPositionHeader, rejectRequest } from "../../http/request/http-context.ts";
-import { rulesVersionProblem } from "../../http/request/problem.ts";
+import { addPositionHeader } from "../../http/request/http-context.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
@@ -101,8 +99,6 @@ async function readPage(reads: TableReads, filter: Listing, isLate: () => boolea
 
 export async function listPurchases({ context, http, query }: Call<undefined, Filter>): Promise<void> {
   const reads = await TableReads.open(context);
-  const early = rulesVersionProblem(context.replicas.rules, connectorsSince, "this list");
-  if (early !== undefined && (query.customer ?? query.order) === undefined) return rejectRequest(http, early);
   const untilMs = context.now() + pageTimeLimitMs;
   const { cardRefunds } = readSettingValues(payoutSettings, context.config);
   const page = await readPage(reads, { ...query, cardRefunds }, () => context.now() >= untilMs);

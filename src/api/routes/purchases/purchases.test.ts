@@ -299,12 +299,6 @@ describe("purchases", { concurrency: 4 }, () => {
     await pays(0, "surplus 9", [6, 10, 48]);
   });
 
-  test("a program that records outcomes also pays under rules that cannot record them", async (t) => {
-    const { buy, cancel, pays } = await openShop(t, { p: 64 }, { rules: 12 });
-    await cancel((await buy("Teapot", "p")).number);
-    await pays(0, "settled 0", [64]);
-  });
-
   for (const number of [0, 1])
     test(`refunds on a former id of ${number ? "a difference" : "an order"} stop payouts until staff decide`, async (t) => {
       const { ok, buy, exchange, state, settle, pays, lists } = await openShop(t, { p: 64, q: 64, d: 20 });

@@ -114,7 +114,7 @@ export const purchaseReply = namedSchema(
         integer,
       ),
       version: describe(
-        "The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts.",
+        "The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand.",
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),

@@ -35,16 +35,12 @@ const taxSchema = reply(
       boolean,
     ),
     taxable: describe(
-      "The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on.",
+      "The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00.",
       reply({ ...taxAmounts, undetermined }),
     ),
   },
 );
 
-/**
- * The schema of an optional amount of money in the report. Markets before rules version 9 report none of these amounts.
- * The `taxes` field below needs version 10.
- */
 const optionalAmount = (meaning: string) => optional(describe(meaning, integer));
 const paymentFields = {
   discountMinor: optionalAmount("Discounts, as a negative amount."),

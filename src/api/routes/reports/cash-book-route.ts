@@ -124,7 +124,6 @@ export const cashBookRoute = withExport(
     summary:
       "List the payments, refunds and corrections that bypassed the payment provider, such as cash and bank transfers, in the order in which they were entered. Each settlement by hand is listed too, with the debt that it ended. A page may be short or empty although more follow.",
     allow: allowOperators("read"),
-    since: 4,
     query: listQuery,
     reply: page(rowReply),
     handle: (call) => void listCashBook(call).catch(failureResponder(call, readTimedOut)),

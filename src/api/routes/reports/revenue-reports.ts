@@ -20,13 +20,11 @@ import {
   totalsByPeriod,
   zeroTaxTotals,
 } from "../../../market/revenue/tax-totals.ts";
-import { balancesSince, correctionsSince, integritySince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { minProtocolFor } from "../../../protocol/service.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import {
   addPositionHeader,
   rejectRequest,
@@ -89,16 +87,13 @@ function askForReport(
   withLinearizableFreshness(context, context.lease, (freshness) => {
     if (freshness === undefined) return answer();
     const withinMs = requestTimeouts.readDeadlineMs;
-    const withCash = hasRulesVersion(context.replicas.rules, integritySince);
-    const withTaxes = hasRulesVersion(context.replicas.rules, correctionsSince);
-    const withTaxable = hasRulesVersion(context.replicas.rules, balancesSince);
     const asked = {
       kind: "sales-report",
       bounds,
       withinMs,
-      ...(withCash && { withCash }),
-      ...(withTaxes && { withTaxes }),
-      ...(withTaxable && { withTaxable }),
+      withCash: true,
+      withTaxes: true,
+      withTaxable: true,
     } as const;
     return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
       answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),

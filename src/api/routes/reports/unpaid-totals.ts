@@ -2,7 +2,6 @@
 import { present } from "../../../lib/assert.ts";
 import { quarterHourMs } from "../../../lib/iso-time.ts";
 import { type PeriodBounds, periodIndexOf } from "../../../market/revenue/revenue-report.ts";
-import { connectorsSince } from "../../../market/versions.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import type { ReadServices } from "../../http/reads/read-services.ts";
@@ -26,8 +25,6 @@ export async function readUnpaidTotals(services: ReadServices, bounds: PeriodBou
   const deadlineMs = services.now() + requestTimeouts.readDeadlineMs;
   const [total, periods] = [zeroSum(), bounds.slice(1).map(zeroSum)];
   const reads = await TableReads.open(services);
-  // Earlier rules cannot record an order as unpaid.
-  if (!reads.hasRules(connectorsSince)) return { total, periods };
   const timeOf = (i: number): number => present(bounds.at(i), "a bound") * quarterHourMs;
   const selection = { unsettled: true, time: { since: timeOf(0), until: timeOf(-1) } } as const;
   for await (const { orders, next } of reads.newestOrders(selection, exportLimits.rowsPerPage)) {

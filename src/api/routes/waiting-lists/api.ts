@@ -14,7 +14,6 @@ import { formatHash } from "../../../lib/hash128.ts";
 import { toJson } from "../../../lib/json-text.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { renderListPage, serveLinearizableQuery } from "../../http/reads/read-services.ts";
@@ -132,7 +131,6 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Put a customer on the waiting list of a sold-out item. When units come back, the first customer gets an offer, which is a hold of those units. The change feed then shows `hold-offered`.",
     allow: waitingListAccess,
-    since: salesSince,
     body: newEntryBody,
     reply: data(entryReply),
     errors: ["forbidden", "hold-too-long"],
@@ -185,7 +183,6 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "List the entries of the waiting lists, oldest first. If many bundles share components, a page may have fewer entries than `limit` allows.",
     allow: { ...allowOperators("read", "checkout"), buyers: true },
-    since: salesSince,
     query: {
       name: parameter("Only the entries for this item.", text),
       customer: parameter("Only the entries of this customer.", text),
@@ -230,7 +227,6 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Get a customer's place on a waiting list. Once units are offered to the customer, the reply has their hold instead.",
     allow: { ...allowScopesOrOpenMarket("read", "checkout"), buyers: true },
-    since: salesSince,
     parameter: holdIdPathParameter,
     query: {},
     reply: data(rawJsonSchema({ oneOf: [entryReply, offerReply] })),
@@ -258,7 +254,6 @@ const routes: readonly Route<HoldLimits>[] = [
     summary:
       "Take a customer off a waiting list. If units were already offered to them, release the hold with the same id instead.",
     allow: waitingListAccess,
-    since: salesSince,
     parameter: holdIdPathParameter,
     body: noBody,
     reply: data(entryReply),

@@ -1,6 +1,5 @@
 /** The operator's routes for whole waiting lists: pause or resume all offers, and remove many entries at once. */
 import { offersForApi, pauseTable } from "../../../features/waiting-lists/pause.ts";
-import { integritySince } from "../../../market/versions.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import type { WriteCounterDefinition } from "../../http/request/metrics.ts";
@@ -30,7 +29,6 @@ export const operatorRoutes = [
     summary:
       "Remove the waiting-list entries that match all given conditions, up to 1,000 at once. While the reply's `remaining` is above 0, send the request again with a new `Idempotency-Key`.",
     allow: allowOperators("checkout"),
-    since: integritySince,
     body: entryRemovalBody,
     reply: data(namedSchema("RemovedEntries", reply({ removed: integer, remaining: integer }))),
     changes: { commands: ["remove-entries"], counter: waitingListCounter },
@@ -39,7 +37,6 @@ export const operatorRoutes = [
   route("GET /waiting-list/offers", {
     summary: "Find out whether offers to the customers on waiting lists are paused.",
     allow: allowOperators("read", "checkout", "stock"),
-    since: integritySince,
     query: {},
     reply: data(offersReply),
     handle: ({ context, http }) =>
@@ -51,7 +48,6 @@ export const operatorRoutes = [
     summary:
       "Pause or resume offers to the customers on all waiting lists. During a pause, nobody else can buy the units that customers wait for.",
     allow: allowOperators("stock"),
-    since: integritySince,
     body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),
     reply: data(offersReply),
     changes: { commands: ["set-offers"], counter: waitingListCounter },

@@ -7,7 +7,6 @@ import { saleForApi } from "../../../features/waiting-room/replies.ts";
 import { admissionThresholdOf, type PublicSale, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { integritySince, salesSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { respondPage } from "../../http/pages/next-link.ts";
 import { failRead, renderListPage, uncachedHeaders } from "../../http/reads/read-services.ts";
@@ -204,7 +203,6 @@ const saleStateRoute = (action: string, state: PublicSale["state"], summary: str
   route(`POST /sales/:name/${action}`, {
     summary,
     allow: allowOperators("stock"),
-    since: salesSince,
     parameter: salePathParameter,
     body: noBody,
     reply: data(saleReply),
@@ -217,7 +215,6 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary:
       "Create a sale, in which buyers queue for some items. From now until the sale ends, an order or hold of these items needs the `ticket` of an admitted buyer, or a key with the scope `admin`.",
     allow: allowOperators("stock"),
-    since: salesSince,
     body: newSaleBody,
     reply: data(saleReply),
     changes: { commands: ["create-sale"], counter: saleChangeCounter },
@@ -230,7 +227,6 @@ const routes: readonly Route<WaitingRooms>[] = [
   route("GET /sales", {
     summary: "List the sales, oldest first.",
     allow: allowOperators("read", "stock", "checkout"),
-    since: salesSince,
     query: {
       limit,
       after: parameter(
@@ -259,7 +255,6 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary:
       "Get a sale, with its stock and the length of its queue. If several sales have had this name, you get the newest.",
     allow: allowVisitors,
-    since: salesSince,
     parameter: salePathParameter,
     query: {},
     reply: data(saleReply),
@@ -278,7 +273,6 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary:
       "Join a sale's queue. Call again with the reply's `ticket` to learn whether the buyer is admitted. The ticket itself proves the buyer's place, and Bazaar stores nothing, so the call needs no Idempotency-Key.",
     allow: { ...allowScopesOrOpenMarket("checkout"), buyers: true },
-    since: salesSince,
     isDirect: true,
     parameter: salePathParameter,
     body: queuePollBody,
@@ -290,7 +284,6 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary:
       "Change a sale's `pacing`, which is the rule for how many buyers are admitted at a time. Alternatively, move the opening time of a sale that has not opened yet. Buyers keep their places in the queue.",
     allow: allowOperators("stock"),
-    since: integritySince,
     parameter: salePathParameter,
     body: saleChangeBody,
     reply: data(saleReply),
@@ -301,7 +294,6 @@ const routes: readonly Route<WaitingRooms>[] = [
     summary:
       "Admit a customer to a sale without queueing, even before the sale opens. The sale must have been created with `presale`.",
     allow: allowOperators("checkout"),
-    since: integritySince,
     parameter: salePathParameter,
     body: newAdmissionBody,
     reply: data(admissionReply),

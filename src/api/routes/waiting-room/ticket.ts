@@ -8,8 +8,7 @@ import type { Admission } from "../../../features/orders/admission.ts";
 import { lotteryHexDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
 import { createHmacFunction, isSameSignature } from "../../../lib/hmac.ts";
-import { salesSince } from "../../../market/versions.ts";
-import { type ErrorKind, type Problem, problem, rulesVersionProblem } from "../../http/request/problem.ts";
+import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { describe, field, mustBe, optionalOrNull } from "../../http/schemas/reader.ts";
 
@@ -97,7 +96,7 @@ export function readTicket(keys: SecretSource, text: string): Ticket | undefined
  * admits the buyer is decided later, when the command is applied.
  */
 export function withAdmission<T extends object>(
-  { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
+  { idempotencyKeys: keys }: Pick<RouteContext, "idempotencyKeys">,
   request: WithTicket<T>,
 ): (T & { readonly admission?: Admission }) | Problem {
   if (request.ticket === undefined) return request;
@@ -105,5 +104,5 @@ export function withAdmission<T extends object>(
   if (read === undefined) return forgedTicketProblem;
   const { sale, arrival, customer } = read;
   const admission = { sale, arrival, customer, lot: drawLot(deriveSaleSeed(keys, sale), customer) };
-  return rulesVersionProblem(replicas.rules, salesSince, "tickets") ?? { ...request, admission };
+  return { ...request, admission };
 }

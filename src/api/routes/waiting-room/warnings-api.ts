@@ -4,7 +4,6 @@
  */
 import { bundleWarningsMax, type Warning, warningRow } from "../../../features/waiting-room/warnings.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { correctionsSince } from "../../../market/versions.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { serveLinearizableQuery } from "../../http/reads/read-services.ts";
 import { allowOperators } from "../../http/request/caller.ts";
@@ -75,7 +74,6 @@ export const api = featureApi({
     route("GET /sale-warnings", {
       summary: `List warnings about the settings of the running sales. The list also names up to ${bundleWarningsMax} items whose purchase limits or sale dates a buyer can bypass by buying a bundle.`,
       allow: allowOperators("read", "stock"),
-      since: correctionsSince,
       query: {
         item: parameter(
           "An item's id, to get only the warnings about bundles that concern this item. For example, Bazaar warns if a gift set lets buyers bypass a mug's purchase limit. You get that warning with the id of either the gift set or the mug.",

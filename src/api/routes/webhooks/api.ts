@@ -189,7 +189,6 @@ export const api = featureApi({
     route("GET /webhooks", {
       summary: "List the webhooks, with the progress and failures of their deliveries.",
       allow: allowOperators(),
-      since: 4,
       query: {},
       reply: data(array(webhookReply)),
       handle: ({ context, http }) =>

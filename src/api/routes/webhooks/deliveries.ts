@@ -12,13 +12,11 @@ import { currentSecretPosition, webhookRow } from "../../../features/webhooks/ta
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import { allocationsSince, connectorsSince } from "../../../market/versions.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { ChangePage } from "../../http/pages/render-change-page.ts";
 import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
 import { askReplicas, freshnessAt } from "../../http/reads/read-services.ts";
-import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { Tracing } from "../../http/request/tracing.ts";
 import type { ReplicaClient } from "../../http/services/replica-client.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
@@ -239,12 +237,7 @@ export class Deliveries {
   /** The report names the URL, so that the market ignores what a former receiver has accepted or refused. */
   #buildReport({ delivery, reported, row: { url } }: RunningDelivery, releases: boolean): WebhookReport {
     const { progress, ...report } = delivery.buildReport(reported, releases);
-    const { rules } = this.#owner.replicas;
-    return {
-      ...report,
-      ...(hasRulesVersion(rules, allocationsSince) && { url }),
-      ...(hasRulesVersion(rules, connectorsSince) && progress && { progress }),
-    };
+    return { ...report, url, ...(progress && { progress }) };
   }
 
   /** Submits progress reports as one command. Resolves to whether the market has applied it. */

@@ -298,7 +298,7 @@ test("a webhook that moves during an attempt sends its undelivered changes to th
 });
 
 test("a removal counts the changes that it drops, and its retry gives the same count", async (t) => {
-  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true, rules: 11 });
+  const world = await startWorldForTest(t, { allowsPrivateWebhooks: true });
   const url = `http://127.0.0.1:${await choosePort()}/`;
   const remove = async (id: number) =>
     (await world.get(`/webhooks/${id}`, { method: "DELETE", headers: withIdempotencyKey(`${id}`) })).body
@@ -306,7 +306,7 @@ test("a removal counts the changes that it drops, and its retry gives the same c
   await world.post("/orders", oneFishOrder);
   const { id } = await addWebhook(world, url);
   await world.post("/orders/batch", { orders: Array(150).fill(oneFishOrder) });
-  await until("a report under the older rules", () => world.market.webhooks[0]?.failure !== undefined);
+  await until("a report of the failure", () => world.market.webhooks[0]?.failure !== undefined);
   const removed = await remove(id);
   assert.partialDeepStrictEqual(removed, { dropped: 150 });
   await world.post("/orders", oneFishOrder);

@@ -23,7 +23,7 @@ import {
 } from "../../../api/http/request/http-context.ts";
 import { exportLimits, httpLimits } from "../../../api/http/request/limits.ts";
 import { recordReplyDuration } from "../../../api/http/request/metrics.ts";
-import { readTimedOut, rulesVersionProblem, tooManyListRequests } from "../../../api/http/request/problem.ts";
+import { readTimedOut, tooManyListRequests } from "../../../api/http/request/problem.ts";
 import { isDisconnected } from "../../../api/http/request/unread-replies.ts";
 import type { Exporter } from "../../../api/http/route-context.ts";
 import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
@@ -45,10 +45,7 @@ export class Exports implements Exporter {
     table: TableTextGenerator<Options>,
     options: Options & ExportOptions,
   ): void {
-    const refused =
-      rulesVersionProblem(this.#context.replicas.rules, 4, "exports") ??
-      (this.#runningExports >= exportLimits.concurrent ? tooManyListRequests : undefined);
-    if (refused !== undefined) return respondProblem(http, refused);
+    if (this.#runningExports >= exportLimits.concurrent) return respondProblem(http, tooManyListRequests);
     this.#runningExports++;
     void this.#send(table, http, options).finally(() => this.#runningExports--);
     return undefined;

@@ -13,7 +13,7 @@ import type { RouteContext } from "../../../api/http/route-context.ts";
 /**
  * A route bound to one front-end. In its path, `{items}` is replaced by the market's resource name, such as `stocks`.
  */
-export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
+export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect"> {
   readonly isItemRoute: boolean;
   /**
    * Handles a request. `http` may be a `BufferedHttpContext` only if the route allows the fast path (`isDirect`). See
@@ -55,10 +55,10 @@ function segmentFromEnd(path: string, place: number): string {
 }
 
 /**
- * A built-in route such as `/keys` may collide with a market's path for items. Built-in routes from this rules version
- * onwards lose such a collision, and are then served only under `/api/-`.
+ * A stored market may serve its items under one of these segments, although a new market cannot. The built-in routes
+ * there still answer the requests that no item route matches.
  */
-const minRulesForItemRoutePrecedence = 6;
+const sharedSegments: readonly (string | undefined)[] = ["holds", "webhooks", "customers"];
 
 const fastPathCacheEntriesMax = 1_000;
 /**
@@ -92,9 +92,9 @@ export class Router {
     const isTaken = ({ path }: ServedRoute): boolean =>
       others.some((other) => firstSegment(other.path) === firstSegment(path));
     // A market may name its item resource `keys`. `DELETE /keys/5` then refers to an item, and must not revoke an API
-    // key. So the item routes take precedence, except over older routes, which keep their paths for compatibility.
-    const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
-      since >= minRulesForItemRoutePrecedence &&
+    // key. So the item routes take precedence.
+    const yieldsToItems = ({ path }: ServedRoute): boolean =>
+      !sharedSegments.includes(firstSegment(path)) &&
       itemRoutes.some((route) => firstSegment(route.path) === firstSegment(path));
     this.#routeTable = [
       ...[...itemRoutes, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),

@@ -10,6 +10,7 @@ import { present } from "../../../lib/assert.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
 import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
 import { builtinMarkets } from "../../../market/definition/builtin-markets.ts";
+import { oldestServedRules } from "../../../market/versions.ts";
 import type { DialectName } from "../../../protocol/dialects.ts";
 import type { ProcessEvent, RequestRecord, RunningProcess } from "../../../protocol/process.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
@@ -59,6 +60,11 @@ export interface World {
 export interface WorldOptions {
   /** The version of the market's rules. The default is the latest. */
   readonly rules?: number;
+  /**
+   * Rules that are no longer served. Until `adoptLatestRules`, the market decides commands under them, as when it
+   * replays an old log, and reports served rules. So requests can make the data that an earlier release stored.
+   */
+  readonly replayedRules?: number;
   /** The default is the stock market. */
   readonly definition?: typeof stocks;
   readonly replicas?: number;
@@ -110,8 +116,15 @@ export async function startWorldForTest(t: TestContext, options?: WorldOptions):
   return world;
 }
 
+class ReplayingMarket extends FakeMarket {
+  override get rules() {
+    return { ...super.rules, version: Math.max(super.rules.version, oldestServedRules) };
+  }
+}
+
 export async function startWorld(options: WorldOptions = {}): Promise<World> {
-  const market = new FakeMarket(options.definition ?? stocks, options.rules);
+  const Market = options.replayedRules === undefined ? FakeMarket : ReplayingMarket;
+  const market = new Market(options.definition ?? stocks, options.replayedRules ?? options.rules);
   const replicas = Array.from({ length: options.replicas ?? 1 }, () => new FakeReplica(market, cluster));
   const ports = await Promise.all(replicas.map((replica) => replica.open()));
   const catalogs = Array.from({ length: options.catalogs ?? 0 }, () => new FakeCatalog(market, cluster));

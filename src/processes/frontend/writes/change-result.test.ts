@@ -160,13 +160,8 @@ test("a starting front-end without a leader answers 503, but queues orders that 
     starting: async ({ get, post }, [replica]) => {
       let ready: Answer | undefined;
       while (ready === undefined) ready = await get("/readyz").catch(() => undefined); // it may not listen yet
-      // Look-ups by SKU fail too, because the front-end does not know yet whether the market's rules version supports
-      // SKUs.
-      const skus = [await get("/stocks?sku=0001"), await get("/stocks?sku=0001&consistency=stale")];
-      for (const answer of [ready, ...skus]) {
-        assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
-        assert.match(answer.body.error?.message ?? "", /is starting/);
-      }
+      assert.deepEqual(statusAndReason(ready), [503, "unavailable"]);
+      assert.match(ready.body.error?.message ?? "", /is starting/);
       assert.equal((await post("/orders", fishOrder)).status, 503);
       early = post("/orders", fishOrder, withIdempotencyKey("early"));
       assert.equal((await get("/livez")).status, 200);

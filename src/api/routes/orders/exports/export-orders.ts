@@ -1,10 +1,8 @@
 /** Exports orders as CSV or JSON Lines. Also selects the separate exports of payments and of lines to ship. */
 
-import { integritySince } from "../../../../market/versions.ts";
-import type { RulesNotice } from "../../../../protocol/service.ts";
 import { csvStyleParameters } from "../../../http/exported.ts";
 import type { ExportOptions, TableTextGenerator } from "../../../http/exports/export-table.ts";
-import { malformed, type Problem, rulesVersionProblem } from "../../../http/request/problem.ts";
+import { malformed, type Problem } from "../../../http/request/problem.ts";
 import { oneOfWords, text } from "../../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
@@ -39,18 +37,15 @@ export const orderExportParameters = {
 
 type OrderExportOptions = ValuesOf<typeof orderExportParameters>;
 
-export function orderExportProblem(
-  {
-    format,
-    revenue,
-    payments,
-    breakdown,
-    shipping,
-    location,
-    ...conditions
-  }: OrderExportOptions & ExportOptions,
-  rules: RulesNotice | undefined,
-): Problem | undefined {
+export function orderExportProblem({
+  format,
+  revenue,
+  payments,
+  breakdown,
+  shipping,
+  location,
+  ...conditions
+}: OrderExportOptions & ExportOptions): Problem | undefined {
   if (breakdown && !payments)
     return malformed("breakdown applies to payments and refunds; add payments=true");
   if (location !== undefined && !shipping)
@@ -63,10 +58,7 @@ export function orderExportProblem(
     return malformed(
       "payments=true selects a separate export; request it with format=csv and without revenue",
     );
-  return (
-    orderConditionsProblem(conditions, rules) ??
-    (shipping ? rulesVersionProblem(rules, integritySince) : undefined)
-  );
+  return orderConditionsProblem(conditions);
 }
 
 export async function* exportOrders(

@@ -9,8 +9,6 @@ export const restockField = optional(
   describe("If false, the units are written off, instead of going back on sale.", flag),
 );
 
-/**
- * Builds a command's `writeOff` field. It is absent by default, so that older rules versions can decode the command.
- */
+/** Builds a command's `writeOff` field. */
 export const buildWriteOffField = (isRestocked = true): { readonly writeOff?: true } =>
   isRestocked ? {} : { writeOff: true };

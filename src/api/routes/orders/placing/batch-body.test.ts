@@ -11,8 +11,8 @@ const noSplitting = Number.POSITIVE_INFINITY;
 async function parseBatch(text: string | Buffer, partBytes: number): Promise<unknown> {
   const batch = await readBatchBody(Buffer.from(text), nextTurn, (order) => order, partBytes);
   if ("status" in batch) return batch;
-  const { orders, sells, namesSku } = batch;
-  return { count: orders.count, content: orders.contentHash(), work: orders.work, sells, namesSku };
+  const { orders, sells, hasAdjustments } = batch;
+  return { count: orders.count, content: orders.contentHash(), work: orders.work, sells, hasAdjustments };
 }
 
 test("parsing a batch of orders in parts gives the same result as parsing it as a whole", async () => {

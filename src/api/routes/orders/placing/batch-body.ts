@@ -55,12 +55,8 @@ export async function readBatchBody(
 
 class BatchBuilder implements ParsedBatch {
   readonly orders = new EncodedOrders();
-  namesSku = false;
-  namesLocations = false;
   sells = false;
   hasAdjustments = false;
-  adjustsShipping = false;
-  hasMetadata = false;
   readonly #eventLoopTurn = new TurnWorkBudget();
   readonly #pause: YieldToEventLoop;
   readonly #checkTicket: TicketChecker;
@@ -78,14 +74,9 @@ class BatchBuilder implements ParsedBatch {
       if ("status" in read) return read;
       const order = this.#checkTicket(read);
       if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
-      const { namesSku, namesLocations, sells, hasAdjustments, adjustsShipping, hasMetadata } =
-        orderTraits(order);
-      this.namesSku ||= namesSku;
-      this.namesLocations ||= namesLocations;
+      const { sells, hasAdjustments } = orderTraits(order);
       this.sells ||= sells;
       this.hasAdjustments ||= hasAdjustments;
-      this.adjustsShipping ||= adjustsShipping;
-      this.hasMetadata ||= hasMetadata;
       if (this.#eventLoopTurn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }
     return undefined;

@@ -115,9 +115,3 @@ test("an export of orders includes all matches, even if they come after a long r
     Array.from({ length: 1_500 }, (_, i) => 1_000 + i),
   );
 });
-
-test("under rules version 8, the order filters `q`, `uses` and `fulfillment` get 503", async (t) => {
-  const { refused } = await shopFor(t, { rules: 8 });
-  for (const query of ["q=ann", "uses=Lamp", "format=csv&fulfillment=partial"])
-    await refused("unavailable", `GET /orders?${query}`);
-});

@@ -1,10 +1,8 @@
 /** The parameters that select orders, in lists and exports. */
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
-import { allocationsSince, correctionsSince, integritySince } from "../../../../market/versions.ts";
-import type { RulesNotice } from "../../../../protocol/service.ts";
 import { periodParameters } from "../../../http/exported.ts";
 import type { OrderSelection } from "../../../http/exports/table-reads.ts";
-import { malformed, type Problem, rulesVersionProblem } from "../../../http/request/problem.ts";
+import { malformed, type Problem } from "../../../http/request/problem.ts";
 import { oneOfWords, searchText, text } from "../../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../../http/schemas/reader.ts";
 import { parameter, queryBoolean, queryInteger } from "../../../http/schemas/url.ts";
@@ -101,17 +99,9 @@ function convertNumberSearchToRange(conditions: OrderConditions): OrderCondition
   };
 }
 
-/** Returns an error if an order filter is incomplete, or if the market's rules version is too old to support it. */
-export function orderConditionsProblem(
-  conditions: OrderConditions,
-  rules: RulesNotice | undefined,
-): Problem | undefined {
-  const { time, search, uses } = toOrderSelection(conditions);
-  if (conditions.shippingMissed && uses === undefined)
-    return malformed("shippingMissed=true requires an item; name it with uses=");
-  if (conditions.owed) return rulesVersionProblem(rules, allocationsSince, "this filter");
-  if (uses !== undefined) return rulesVersionProblem(rules, correctionsSince, "this filter");
-  return (
-    (search ?? time) && rulesVersionProblem(rules, search === undefined ? 4 : integritySince, "this filter")
-  );
+/** Returns an error if an order filter is incomplete. */
+export function orderConditionsProblem({ shippingMissed, uses }: OrderConditions): Problem | undefined {
+  return shippingMissed && uses === undefined
+    ? malformed("shippingMissed=true requires an item; name it with uses=")
+    : undefined;
 }

@@ -83,10 +83,9 @@ export class OrderLists {
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined && query.uses === undefined;
     const refused =
       otherCustomerProblem(http, query.customer) ??
-      (isLookUp ? undefined : http.caller.lacks(allowOperators("read")));
+      (isLookUp ? undefined : http.caller.lacks(allowOperators("read"))) ??
+      orderConditionsProblem(conditions);
     if (refused !== undefined) return rejectRequest(http, refused);
-    const early = orderConditionsProblem(conditions, this.#services.replicas.rules);
-    if (early !== undefined) return rejectRequest(http, early);
     const filter = {
       kind: "orders",
       ...toOrderSelection(conditions),

@@ -16,7 +16,6 @@ import {
   statesBeforeStatements,
 } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import { connectorsSince } from "../../../../market/versions.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
 
 export const referencesOf = (states: readonly OrderState[]): readonly string[] => [
@@ -60,15 +59,13 @@ export async function readSharers(
   since = Number.POSITIVE_INFINITY,
 ): Promise<readonly OrderNumber[]> {
   const [own, sharers] = [numbersOf(states), new Set<OrderNumber>()];
-  const isPayment = reads.hasRules(connectorsSince);
   for (const reference of references) {
-    const selection = { reference, ...(isPayment && { isPayment }) };
+    const selection = { reference, isPayment: true } as const;
     for await (const { orders } of reads.newestOrders(selection, own.length + sharersMax)) {
       for (const state of orders) {
         if (!namesPaymentSince(state, since)) continue;
         const { order } = state;
-        const namesIt = order.side === "buy" && (isPayment || currentReference(state) === reference);
-        if (namesIt && order.position <= reads.position && !own.includes(order.number))
+        if (order.side === "buy" && order.position <= reads.position && !own.includes(order.number))
           sharers.add(order.number);
       }
       if (sharers.size >= sharersMax) break;

@@ -183,12 +183,6 @@ test("a report whose search for unpaid orders is late gives no partial sum", asy
   assert.equal((await ok(report)).total.netMinor, 2_560);
 });
 
-test("under rules that cannot record a payment, nothing is unpaid", async (t) => {
-  const { buy, reported } = await openShop(t, { rules: 12 });
-  await buy({ Cup: 1 });
-  assert.deepEqual(await reported(), [0, 0, 0]);
-});
-
 test("the shipping export marks unpaid orders, and still imports as a tracking table", async (t) => {
   const { world, buy, state, exchange, column } = await openShop(t);
   const client = new BazaarClient({ url: world.url });

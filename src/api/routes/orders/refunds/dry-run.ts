@@ -1,6 +1,6 @@
 /**
  * `?dryRun=true` on the requests that refund. The front-end decides the command itself, so a dry run writes nothing to
- * the log, and works while replicas run an older release.
+ * the log.
  */
 import { decideOnCopy, type OrderCopy, type RefundingKind } from "../../../../app/decide-on-copy.ts";
 import { type Decision, requiredRules } from "../../../../app/schema.ts";
@@ -10,7 +10,6 @@ import type { MarketDefinition } from "../../../../market/definition/definition.
 import type { Balance } from "../../../../market/money/balance.ts";
 import { linePartsOf } from "../../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import { journalSince } from "../../../../market/versions.ts";
 import { TableReads, TableUnavailable } from "../../../http/exports/table-reads.ts";
 import { failureResponder } from "../../../http/handler-failure.ts";
 import type { ReadServices } from "../../../http/reads/read-services.ts";
@@ -76,7 +75,7 @@ async function readBalanceWith(reads: TableReads, decided: OrderState): Promise<
 
 async function answerDryRun({ context, http }: Call, command: RefundingCommand): Promise<void> {
   const { rules } = context.replicas;
-  const early = rulesVersionProblem(rules, Math.max(journalSince, requiredRules(command)));
+  const early = rulesVersionProblem(rules, requiredRules(command));
   if (early || !rules) return rejectRequest(http, early ?? unreadable);
   const copy = await readOrderCopy(context, command.order);
   const definition = context.config.market as MarketDefinition;
