@@ -1592,7 +1592,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. Two orders can swap units: if you have sent Ada the mug that was reserved for Ben, his parcel takes the mug that was reserved for her (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/reference/shipping.md#ship-from-several-locations). */
             readonly location?: string;
             /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. Lines of the parcel that this list does not mention are shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components. */
             readonly parts?: readonly {

@@ -1809,6 +1809,7 @@ export const refusalDetails = {
   "too-many-changes": { parsers: {}, required: [] },
   "not-at-location": { parsers: {name: f.text, location: f.text, requested: f.number, available: f.number}, required: ["name","location","requested","available"] },
   "parts-mismatch": { parsers: {line: f.number}, required: ["line"] },
+  "parts-required": { parsers: {}, required: [] },
   "already-fulfilled": { parsers: {}, required: [] },
   "tracking-erased": { parsers: {}, required: [] },
   "nothing-to-fulfill": { parsers: {}, required: [] },

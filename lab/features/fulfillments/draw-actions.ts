@@ -84,9 +84,20 @@ export function drawRound(schedule: Schedule, shop: ShopModel): readonly Action[
       );
   }
   // Every third change names the revision that the round began with. Others of the round may overtake it.
-  return actions.map((action, i) =>
+  return withOneWayOfShipping(actions).map((action, i) =>
     "number" in action && i % 3 === 2 ? { ...action, ifRevision: shop.revisionOf(action.number) } : action,
   );
+}
+
+/**
+ * An undo, or a parcel with a location, can add orders to the queue for a short shelf. A concurrent parcel without a
+ * location may rightly follow the earlier or the later queue, so a round keeps only the kind that was drawn first.
+ */
+function withOneWayOfShipping(actions: readonly Action[]): readonly Action[] {
+  const followsList = (action: Action): boolean => action.kind === "ship" && action.location === undefined;
+  const shipping = actions.filter(({ kind }) => kind === "ship" || kind === "undo");
+  const [kept] = shipping.map(followsList);
+  return actions.filter((action) => !shipping.includes(action) || followsList(action) === kept);
 }
 
 /**

@@ -17,12 +17,14 @@ export const generator: CommandGenerator<typeof fulfillments> = {
         fc.option(fc.tuple(fc.integer({ min: 1, max: 3 }), fc.constantFrom("default", "north", "south")), {
           freq: 2,
         }),
+        fc.option(fc.uniqueArray(earlyOrderNumber, { maxLength: 3 }), { freq: 2 }),
       )
-      .map(([id, order, isPart, location, picked]) => ({
+      .map(([id, order, isPart, location, picked, ahead]) => ({
         kind: "fulfill",
         id,
         order,
         ...(location && { location }),
+        ...(ahead && { ahead }),
         ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
         ...(isPart &&
           picked && { parts: [{ line: 0, id: itemId(picked[0]), quantity: 1, location: picked[1] }] }),

@@ -76,15 +76,16 @@ export class Shelf {
 
   /**
    * Chooses a shelf for each of `pieces`: `shelf` if it is given, and otherwise the piece's own until that is empty.
-   * Returns `undefined` if a shelf has too few units. The pieces in `ahead` get their shelves first.
+   * Returns `undefined` if a shelf has too few units. All pieces in `listed`, which includes `pieces`, get
+   * their shelves in turn.
    */
   pick(
     pieces: readonly Piece[],
     shelf?: string,
-    ahead: readonly Piece[] = [],
+    listed: readonly Piece[] = pieces,
   ): ReadonlyMap<Piece, string> | undefined {
     const picked = new Map<Piece, string>();
-    for (const piece of [...ahead, ...pieces]) {
+    for (const piece of listed) {
       const hasMore = (location: string): boolean =>
         [...picked].filter(([{ name }, at]) => name === piece.name && at === location).length <
         this.onHand(piece.name, location);
@@ -94,7 +95,7 @@ export class Shelf {
       if (found === undefined) return undefined;
       picked.set(piece, found);
     }
-    for (const piece of ahead) picked.delete(piece);
+    for (const piece of listed) if (!pieces.includes(piece)) picked.delete(piece);
     return picked;
   }
 

@@ -360,21 +360,17 @@ export class ShopModel {
     return this.#planShipment(order, { tracking, lines: [{ line, quantity: 1 }] }, true);
   }
 
-  /** The unshipped pieces that the pick list shows before this line of the order. */
-  #piecesListedBefore(order: Order, line: number): readonly Piece[] {
+  /** The unshipped pieces of this order and all older ones, in the order of the pick list. */
+  #piecesListedUpTo(order: Order): readonly Piece[] {
     const all = [...this.orders].sort(([a], [b]) => a - b).map(([, each]) => each);
-    return piecesOfUnits([
-      ...all.slice(0, all.indexOf(order)).flatMap((older) => older.unitsToShip()),
-      ...order.unitsToShip().filter((unit) => unit.line < line),
-    ]);
+    return piecesOfUnits(all.slice(0, all.indexOf(order) + 1).flatMap((each) => each.unitsToShip()));
   }
 
   #planShipment(order: Order, shipment: Shipment, isImported = false): (() => void) | undefined {
     const { tracking, lines, location: sender } = shipment;
     const units = order.unitsToShip(lines, sender);
-    const ahead =
-      isImported && sender === undefined ? this.#piecesListedBefore(order, units[0]?.line ?? 0) : [];
-    const shelves = this.shelf.pick(piecesOfUnits(units), sender, ahead);
+    const listed = sender === undefined ? this.#piecesListedUpTo(order) : undefined;
+    const shelves = this.shelf.pick(piecesOfUnits(units), sender, listed);
     if (shelves === undefined || units.length === 0) return undefined;
     if (isImported && order.mayBeReprint(units, shelves)) return undefined;
     const [location, ...others] = new Set(shelves.values());

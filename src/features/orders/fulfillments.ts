@@ -4,15 +4,15 @@
  * is not for sale.
  */
 
-import { constant, optional, varint } from "../../lib/codec.ts";
+import { constant, list, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { fulfillmentCancelled, orderFulfilled, trackingChanged } from "../../market/changes/event-changes.ts";
 import { countUnits, unitsByLine } from "../../market/changes/order-units.ts";
-import { affectsNoItems, command } from "../../market/core/command.ts";
+import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { locationName } from "../../market/items/item-stock.ts";
 import { refusal } from "../../market/state/reply.ts";
-import { recordEvent } from "../../market/state/transaction.ts";
+import { loadOrderState, recordEvent } from "../../market/state/transaction.ts";
 import { changeCommittedUnits } from "../../market/stock/ledger.ts";
 import { findLocation, withCanonicalLocations } from "../../market/stock/locations.ts";
 import { unitsRebooked } from "../../market/stock/rebooking.ts";
@@ -27,7 +27,8 @@ import {
 import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, personalText } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { balancesSince, correctionsSince, integritySince } from "../../market/versions.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
+import { balancesSince, correctionsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { checkEventLimit, erasureFieldsFor, eventCommandDefaults, tooManyEvents } from "./amendments.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -36,6 +37,7 @@ import {
   findMismatchedLine,
   notAtLocation,
   packParcel,
+  partsAsListed,
   recordParcelAtOtherLocation,
   unpackParcel,
 } from "./parcels.ts";
@@ -113,7 +115,8 @@ const fulfillCommand = command({
   ...eventCommandDefaults,
   kind: "fulfill",
   code: 210,
-  since({ location, once, parts, onceAfter }) {
+  since({ location, once, parts, onceAfter, ahead }) {
+    if (ahead !== undefined) return safeDefaultsSince;
     if ((parts ?? onceAfter) !== undefined) return balancesSince;
     return (location ?? once) === undefined ? integritySince : correctionsSince;
   },
@@ -132,8 +135,17 @@ const fulfillCommand = command({
     parts: optional(16, pickedParts),
     /** `once` ignores the fulfillments up to this id. The sender has seen that they are other parcels. */
     onceAfter: optional(32, varint()),
+    /**
+     * Makes the lines that `parts` omits follow the pick list. These are the older orders that wait for a short shelf, in
+     * ascending order. The front-end looks them up, so they may differ in a retry. One more than the limit means too many.
+     */
+    ahead: excludeFromRetryHash(
+      optional(64, list(varint<OrderNumber>(), 0, requestLimits.ordersAhead + 1, "a number of orders")),
+    ),
     ...ifRevisionField,
   },
+  loads: ({ order, ahead = [] }) => ({ orders: [order, ...ahead] }),
+  work: ({ ahead = [] }) => unknownLinesWork * (1 + ahead.length),
   problem: ({ lines = [] }) =>
     hasDuplicateLine(lines) ? "a fulfilment lists the same line twice" : undefined,
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
@@ -144,6 +156,7 @@ const fulfillCommand = command({
     refusal("already-fulfilled", 247, {}),
     refusal("tracking-erased", 248, {}),
     refusal("parts-mismatch", 237, { line: lineIndex }),
+    refusal("parts-required", 239, {}),
     unknownLocation,
     notAtLocation,
     tooManyEvents,
@@ -151,7 +164,7 @@ const fulfillCommand = command({
   changes: [orderFulfilled, unitsRebooked],
   decide(transaction, request) {
     const { market, actor } = transaction;
-    const { order, tracking, location: named } = request;
+    const { order, tracking, location: named, ahead } = request;
     const state = findUncancelledOrder(transaction, order);
     if ("reason" in state) return state;
     const lines = linesToShip(state, request);
@@ -163,7 +176,14 @@ const fulfillCommand = command({
     if ("reason" in parts) return parts;
     const line = findMismatchedLine(state.order, lines, parts);
     if (line !== undefined) return { reason: "parts-mismatch", line } as const;
-    const parcel = packParcel(market, state, lines, location, parts);
+    const open = lines.filter(
+      (each) => location === undefined && !parts.some((part) => part.line === each.line),
+    );
+    if (ahead !== undefined && ahead.length > requestLimits.ordersAhead)
+      return { reason: "parts-required" } as const;
+    const older = ahead?.flatMap((number) => loadOrderState(transaction, number) ?? []);
+    const listed = older === undefined ? [] : partsAsListed(market, older, state, open);
+    const parcel = packParcel(market, state, lines, location, [...parts, ...listed]);
     // Skip the stock check when a restore from backup records a parcel again, because that parcel has really been
     // shipped.
     const missing = actor?.carriedFrom === undefined && checkParcelStock(market, parcel);

@@ -6,12 +6,14 @@ import {
   committedParts,
   countUnits,
   hasReturnedUnits,
+  remainingCommittedParts,
   type UnitRange,
   undoFulfillment,
   unitsByLine,
   unitsToShip,
 } from "../../market/changes/order-units.ts";
 import {
+  partsFromPickList,
   type ShelvedPart,
   shelvesOfUnits,
   unitsByItem,
@@ -85,6 +87,28 @@ export function findMismatchedLine(
     if (sums.size !== taken.size || [...sums].some(([id, units]) => taken.get(id) !== units)) return line;
   }
   return undefined;
+}
+
+/**
+ * Returns the shelves that the order's pick list names for `lines`. `ahead` are the older orders, oldest first, which get
+ * the units of a short shelf before this one.
+ */
+export function partsAsListed(
+  market: Market,
+  ahead: readonly OrderState[],
+  state: OrderState,
+  lines: LineQuantities,
+): PickedParts {
+  const picker = new ShelfPicker();
+  const pick = (part: LinePart) => picker.pick(itemWithId(market, part.id), withLocation(part));
+  for (const older of ahead)
+    if (older.cancellation === undefined) for (const part of remainingCommittedParts(older)) pick(part);
+  const pickList = unitsByLine(state).flatMap(({ unfulfilled }, line) =>
+    committedParts(state.order, line, unfulfilled)
+      .flatMap(pick)
+      .map((part) => ({ line, ...part })),
+  );
+  return lines.flatMap((each) => partsFromPickList(state.order, pickList, each));
 }
 
 /**

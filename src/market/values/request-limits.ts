@@ -18,6 +18,8 @@ export const requestLimits = {
   returnedPartsPerOrder: 10_000,
   /** Maximum number of parts (see `partsPerOrder`) in all fulfillments of an order and their cancellations. */
   shippedPartsPerOrder: 5_000,
+  /** Maximum number of older orders that a fulfillment loads to work out its order's pick list. */
+  ordersAhead: 500,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,
   optionsPerItem: 10,

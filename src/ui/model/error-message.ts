@@ -64,6 +64,7 @@ const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => stri
     `${location} has ${countWithNoun(available, "unit")} on hand, so ${requested} cannot be missing there.`,
   "not-at-location": ({ name, location, requested, available }) =>
     `The parcel takes ${requested} of “${name}” from ${location}, which has only ${available} on hand. If the units did lie there, count that shelf first.`,
+  "parts-required": "Many older orders wait for the same shelf. Choose a location under “Shipped from”.",
   "parts-mismatch": "The units that this parcel takes have changed. Load the page again.",
   "fulfillment-returned":
     "Returned units count against this fulfillment, so it cannot be undone. If they left in a parcel that is not recorded yet, record that one first, and try again. Otherwise record a return for the remaining units, with the “Restock” location that has them, and “Refund amount” 0 if the buyer still gets them.",

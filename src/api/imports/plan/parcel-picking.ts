@@ -16,17 +16,13 @@
 
 import { linesToShip, parcelsWithTracking } from "../../../features/orders/fulfillments.ts";
 import { parcelAtLocation } from "../../../market/changes/parcel-at-location.ts";
+import { partsFromPickList } from "../../../market/changes/parcel-parts.ts";
 import type { LineQuantities, PickedParts } from "../../../market/tables/order-events.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
 import { partsOfRow } from "../match/parcels/parts-of-row.ts";
-import {
-  currentPickList,
-  type ListedParts,
-  partsFromPickList,
-  takeFromPickList,
-} from "../match/parcels/pick-list.ts";
+import { type ListedParts, takeFromPickList } from "../match/parcels/pick-list.ts";
 import { compareWithRecordedParcels } from "../match/parcels/recorded-parcels.ts";
 import { agreesWithStatedQuantity } from "../match/parcels/stated-quantity.ts";
 import type { FulfillCommand, ImportedParcel } from "./parcel-command.ts";
@@ -60,10 +56,8 @@ export function followPickList(
   const textProblem = trackingTextProblem(parcel, fromRows.tracking, isTextInUse);
   if (textProblem !== undefined) return textProblem;
 
-  // 2. Choose the order lines. If the order has changed since the pick list was read, `currentPickList` builds a new
-  // list from `packingView`, which has the order's unshipped units with the locations at which they were reserved.
-  const pickList = currentPickList(restOfPickList, parcel.packingView);
-  const share = shareToShip(parcel, fromRows, pickList);
+  // 2. Choose the order lines.
+  const share = shareToShip(parcel, fromRows, restOfPickList);
   if (share instanceof Finding) return share;
   const withUnits = share === undefined ? fromRows : replaceLocationByShare(fromRows, share);
   // The market refuses a text that is in use. `onceAfter` tells it to overlook the parcels up to the one with this id.
@@ -73,8 +67,8 @@ export function followPickList(
   if ("reason" in lines) return { command, restOfPickList };
 
   // 3. Choose the parts for those lines, and take them off the pick list.
-  const parts = share?.flatMap((line) => line.parts) ?? partsOfLines(parcel, lines, pickList);
-  const { rest, exceeded: exceededLocations } = takeFromPickList(pickList, parts);
+  const parts = share?.flatMap((line) => line.parts) ?? partsOfLines(parcel, lines, restOfPickList);
+  const { rest, exceeded: exceededLocations } = takeFromPickList(restOfPickList, parts);
   const problem = repetitionProblem(parcel, parts, exceededLocations, isTextInUse);
   if (problem !== undefined) return problem;
   // A command with a `location` takes all units from there, so it needs no `parts`.

@@ -215,11 +215,11 @@ export class Shelves {
     if (this.#between(0, 2) === 0) await this.#ship(number, advised, { lines, parts: advised });
   }
 
-  /** Packs the oldest order without naming shelves, any order with its parts, or one location's share of an order. */
+  /** Packs any order without naming shelves, or with its parts, or packs one location's share of an order. */
   async #packOne(): Promise<void> {
     const way = this.#between(0, 2);
     const all = await this.#list(way === 2 ? `location=${encodeURIComponent(this.#any(locations))}` : "");
-    const order = way === 0 ? all[0] : this.#any(all);
+    const order = this.#any(all);
     const body = [{}, { parts: order?.parts }, order?.parcel][way];
     if (order && body) await this.#ship(order.number, order.parcel?.parts ?? order.parts, body);
   }

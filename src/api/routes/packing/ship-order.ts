@@ -15,7 +15,7 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../market/values/work.ts";
-import { type TableReads, TableUnavailable, workToShow } from "../../http/exports/table-reads.ts";
+import { TableReads, TableUnavailable, workToShow } from "../../http/exports/table-reads.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { Finding, finding } from "../../imports/findings/finding.ts";
@@ -23,10 +23,11 @@ import type { Answers } from "../../imports/findings/job.ts";
 import type { ParcelFile } from "../../imports/interpret/parcels/parcel-file.ts";
 import type { ParcelRow } from "../../imports/interpret/parcels/parcel-row.ts";
 import { findMisnumberedRow } from "../../imports/match/parcels/misnumbered-row.ts";
-import type { ListedParts } from "../../imports/match/parcels/pick-list.ts";
+import { isPickListCurrent, type ListedParts } from "../../imports/match/parcels/pick-list.ts";
 import type { ImportedParcel } from "../../imports/plan/parcel-command.ts";
 import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../imports/plan/parcel-plan.ts";
 import { submitWithRequestId } from "../../imports/submit/import-submission.ts";
+import { StockPicker } from "../orders/shipping/unshipped-orders.ts";
 
 /** The HTTP request that uploads the spreadsheet. The second type argument lists its query parameters. */
 export type ImportCall = Call<
@@ -95,6 +96,10 @@ export async function shipOrder(
   const outcomes: ParcelOutcome[] = [];
   for (const parcelRows of rowsByText.values()) {
     if (workBudget.shouldYieldAfter(workPerParcel(progress?.state))) await setImmediate();
+    if (progress?.restOfPickList && !isPickListCurrent(progress.restOfPickList, progress.packingView)) {
+      const { orders } = await new StockPicker(await TableReads.open(call.context)).pick([progress.state]);
+      progress = { ...progress, restOfPickList: orders[0]?.parts };
+    }
     let result: ParcelPlan | Refusal | Finding;
     if (progress === undefined) result = { reason: "order-not-found", order };
     else if (misnumberedRowError) result = misnumberedRowError;

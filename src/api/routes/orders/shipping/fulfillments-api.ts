@@ -3,8 +3,12 @@
 import { itemId } from "../../../../lib/units.ts";
 import type { OrderHistory } from "../../../../market/tables/rows.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
+import { safeDefaultsSince } from "../../../../market/versions.ts";
+import { TableReads } from "../../../http/exports/table-reads.ts";
 import { featureApi } from "../../../http/feature-api.ts";
-import { describeValue } from "../../../http/request/problem.ts";
+import { failureResponder } from "../../../http/handler-failure.ts";
+import { hasRulesVersion } from "../../../http/request/has-rules.ts";
+import { describeValue, problem } from "../../../http/request/problem.ts";
 import { type AnyCall, route, submit } from "../../../http/route.ts";
 import { anyText, integerIn, text } from "../../../http/schemas/fields.ts";
 import {
@@ -21,6 +25,12 @@ import { quantityErrorFields, unitsText } from "../../items/refusals.ts";
 import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
 import { distinctLinesSchema, lineUnitsFields } from "../fields/return-fields.ts";
 import { orderChangeCounter, orderRouteOptions } from "../refunds/amendments-api.ts";
+import { readOrdersAhead } from "./orders-ahead.ts";
+
+const pickListTimedOut = problem(
+  "unavailable",
+  "No replica could read the order's pick list in time. This request has changed nothing; send it again.",
+);
 
 const pickedPart = convert(
   object("a picked part", {
@@ -47,7 +57,7 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default, Bazaar takes each unit from the location where it was reserved for the order. Two orders can swap units: if you have sent Ada the mug that was reserved for Ben, his parcel takes the mug that was reserved for her (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/reference/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
@@ -98,7 +108,16 @@ export function fulfillmentRoutes(root: "/orders" | "/to-ship", { show, ...view 
       changes: { commands: ["fulfill"], counter: orderChangeCounter },
       handle(call) {
         const { note, ...shipped } = call.body;
-        send(call, { kind: "fulfill", order: call.parameter, ...shipped }, note);
+        const command = { kind: "fulfill", order: call.parameter, ...shipped } as const;
+        if (
+          shipped.location !== undefined ||
+          !hasRulesVersion(call.context.replicas.rules, safeDefaultsSince)
+        )
+          return send(call, command, note);
+        void TableReads.open(call.context)
+          .then((reads) => readOrdersAhead(reads, command))
+          .then((ahead) => send(call, { ...command, ...ahead }, note))
+          .catch(failureResponder(call, pickListTimedOut));
       },
     }),
     route(`POST ${root}/:number/fulfillments/cancel`, {
@@ -154,6 +173,12 @@ export const api = featureApi({
       facts: { line: integer },
       message: ({ line }) =>
         `The parts of line ${line} do not add up to the units that the parcel takes for that line. List all of them as GET /to-ship/{number} does, or none.`,
+    },
+    "parts-required": {
+      status: 409,
+      meaning: `The parcel names no location for units whose shelf is short, and over ${requestLimits.ordersAhead} older orders wait for such units.`,
+      message:
+        'Too many older orders wait for the same shelf to work out where this parcel was picked. Send the "parts" of GET /to-ship/{number}, or a "location".',
     },
     "already-fulfilled": {
       status: 409,

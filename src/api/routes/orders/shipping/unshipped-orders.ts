@@ -1,4 +1,5 @@
 /** Reads the orders that have not been fully shipped, and decides from which stock location to pick their units. */
+import type { OrderNumber } from "../../../../lib/units.ts";
 import { packingOrder } from "../../../../market/changes/packing-order.ts";
 import { isShortAt, ShelfPicker } from "../../../../market/stock/shelf-picker.ts";
 import type { ItemRow, OrderState } from "../../../../market/tables/rows.ts";
@@ -40,7 +41,8 @@ export class StockPicker {
 
   /**
    * Assigns a stock location to every unit that these orders still have to ship. Returns the orders with those
-   * locations, and the rows of all their items. Order numbers must ascend, also from one call to the next.
+   * locations, and the rows of all their items. `waiting` has the orders, older ones too, whose units this call found
+   * booked at a short shelf. Order numbers must ascend, also from one call to the next.
    */
   async pick(states: readonly OrderState[]) {
     const orders = states.map(packingOrder);
@@ -51,16 +53,19 @@ export class StockPicker {
       for (const { id, location } of parts)
         if (isShortAt(items.get(id) as ItemRow, location)) lastShort.set(id, number);
     const wanted = new Map(orders.map((order) => [order.number, order]));
+    const waiting = new Set<OrderNumber>();
     for (const [id, last] of lastShort) {
       const item = items.get(id) as ItemRow;
       const users = { uses: item.name, after: this.#lastPicked.get(id) ?? -1, before: last + 1 };
       for await (const found of readUnshippedOrders(this.#reads, users))
         for (const order of found.map((state) => wanted.get(state.order.number) ?? packingOrder(state)))
-          order.parts = order.parts.flatMap((part) =>
-            part.id === id ? this.#shelves.pick(item, part) : part,
-          );
+          order.parts = order.parts.flatMap((part) => {
+            if (part.id !== id || !isShortAt(item, part.location)) return part;
+            waiting.add(order.number);
+            return this.#shelves.pick(item, part);
+          });
       this.#lastPicked.set(id, last);
     }
-    return { orders, items };
+    return { orders, items, waiting };
   }
 }
