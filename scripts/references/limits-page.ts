@@ -96,6 +96,11 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       "409, unless the request ships all remaining units",
     ],
     [
+      "older orders that wait for a short shelf, if the [pick list](shipping.md#ship-from-several-locations) sends a parcel's units elsewhere",
+      requestLimits.ordersAhead,
+      "409, unless the parcel has `location` or `parts`",
+    ],
+    [
       "an order's partial refunds, partial fulfillments and corrections, each kind counted separately",
       eventsOfKindMax,
       409,

@@ -426,6 +426,23 @@ longTest(
   },
 );
 
+longTest("a restore re-applies a shipment from the shelf that the pick list had named", async (t) => {
+  const [shop] = await createShopWithOrders(t);
+  await shop.run(
+    command("add-location", { name: "south", sells: true }),
+    command("edit-item", { item: lamp, delta: -4 }),
+    command("edit-item", { item: lamp, location: "south", delta: 2 }),
+    buy(),
+    ship(3, { location: "default" }),
+  );
+  const moment = Date.now();
+  await shop.run(ship(2, { ahead: [0, 1] }), ship(1, { ahead: [0] }));
+  const restored = await shop.restore(moment);
+  assert.equal(await summarizeOrders(restored), "unfulfilled 0, fulfilled 0, fulfilled 0; 0 free");
+  assert.partialDeepStrictEqual((await readOrderState(restored, 2)).events, [{ location: "south" }]);
+  assert.deepEqual(findItem(restored.state.market, lamp)?.places, findItem(shop.state.market, lamp)?.places);
+});
+
 longTest("a restore re-applies a shipment from several shelves, and a write-off at its shelf", async (t) => {
   const [shop] = await createShopWithOrders(t, 10);
   await shop.run(
