@@ -2,7 +2,6 @@
  * Finds the older orders on which an order's pick list depends, since the rules cannot search the orders. Only their
  * numbers go into the command. The rules then choose the shelves, so they see every parcel that was recorded meanwhile.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { OrderNumber } from "../../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../../market/changes/packing-order.ts";
 import type { LineQuantities, PickedParts } from "../../../../market/tables/order-events.ts";
@@ -32,8 +31,8 @@ export async function readOrdersAhead(
   if (booked?.length === 0) return {};
   const { orders, waiting } = await new StockPicker(reads).pick([state]);
   if (!waiting.delete(order)) return {};
+  const isAsBooked = JSON.stringify(partsToPick(orders[0])) === JSON.stringify(booked);
   // A long queue matters only to the orders that the list sends to other shelves.
-  if (waiting.size > requestLimits.ordersAhead && isDeepStrictEqual(partsToPick(orders[0]), booked))
-    return {};
+  if (waiting.size > requestLimits.ordersAhead && isAsBooked) return {};
   return { ahead: [...waiting].sort((a, b) => a - b).slice(0, requestLimits.ordersAhead + 1) };
 }
