@@ -1215,7 +1215,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
+                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1260,7 +1260,7 @@ export interface components {
                     readonly label?: string;
                     /** @description If there are more than 100 different taxes, the 100 largest are listed, and one more element with `other: true` sums the rest. */
                     readonly other?: boolean;
-                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. The field exists from rules version 11 on. */
+                    /** @description The amounts on which this tax was charged. They exclude the tax itself, so a sale of 10.00 plus 1.90 of tax counts as 10.00. */
                     readonly taxable?: {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
@@ -1403,7 +1403,7 @@ export interface components {
             readonly cardRefunds?: "program" | "staff";
             /** @description How much of the buyer's money should remain at the payment provider: the orders' totals less their refunds. Money that was paid outside the provider does not count. The amount can be negative, for example if an order was paid in cash but is to be refunded through the provider. The field is absent if staff have ever settled the purchase by hand. It is also absent if `missingOrders` or `sharedWith` lists an order. */
             readonly providerBalanceMinor?: number;
-            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. The field is absent if the market's rules version is too old to record the outcomes of payouts. */
+            /** @description The position of the latest change to the purchase's payments, refunds or `payout`. Send it back when you record a payout's outcome or settle by hand. */
             readonly version?: number;
             /** @description How each order was paid. */
             readonly payments?: readonly {

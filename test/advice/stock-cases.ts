@@ -56,6 +56,7 @@ const foundInFile = [
 ]);
 
 export const stockCases: Cases = {
+  "parts-required": "It takes over 500 waiting orders. The tests of default shelves follow its advice.",
   ...Object.fromEntries(foundInFile),
   "file-refused on stocks": {
     async steps(a) {
