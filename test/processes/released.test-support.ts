@@ -4,13 +4,16 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
+import Database from "better-sqlite3";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
+import { currentDataDirectory } from "../../src/processes/supervisor/data-directory/successor.ts";
 
 /** Identifies the test data of one released version: the part after `format-` in its folder's name in test/released. */
 export type ReleasedFormat = number | `${number}-${string}`;
@@ -22,6 +25,26 @@ export function unpackReleasedData(format: ReleasedFormat, data: string, name = 
   mkdirSync(data);
   const archive = releasedFile(format, name);
   execFileSync("tar", ["-xzf", archive, "-C", data, "--strip-components=1", "--no-same-owner"]);
+}
+
+export const databasePath = (data: string, replica: string): string =>
+  join(currentDataDirectory(data), replica, "orders.sqlite");
+
+export function deleteDatabase(data: string, replica: string): void {
+  for (const suffix of ["", "-wal", "-shm"])
+    rmSync(`${databasePath(data, replica)}${suffix}`, { force: true });
+}
+
+export function readOrderRows(
+  data: string,
+  replica = "order-1",
+): readonly Readonly<Record<string, unknown>>[] {
+  const database = new Database(databasePath(data, replica));
+  try {
+    return database.prepare<[], Record<string, unknown>>("SELECT * FROM orders ORDER BY number").all();
+  } finally {
+    database.close();
+  }
 }
 
 interface RecordedCall {
@@ -45,11 +68,16 @@ const corrections: Readonly<Record<string, object>> = {
   "7 key-37": { reference: undefined },
 };
 
+/** The recorded reads still show what the requests to this removed route did. */
+const removedRoute = /^\/orders\/\d+\/refunds\/reverse$/;
+
 function readCalls(format: ReleasedFormat): readonly RecordedCall[] {
-  const file: unknown = JSON.parse(readFileSync(releasedFile(format, "expected.json"), "utf8"));
-  return Object.values(file as object)
+  const path = releasedFile(format, "expected.json");
+  const bytes = existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`));
+  return Object.values(JSON.parse(bytes.toString()) as object)
     .filter(Array.isArray)
     .flat()
+    .filter((recorded) => !removedRoute.test(recorded.path))
     .map((recorded) => {
       const corrected = corrections[`${format} ${recorded.key}`];
       return corrected

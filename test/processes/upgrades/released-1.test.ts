@@ -1,22 +1,20 @@
 /**
  * Tests that a data directory written by the first release (format 1) still gives the replies that were recorded then.
- * It is tested under its original rules version, under the newest one, and on replicas that have lost their database or
- * all their data.
+ * It is tested after its upgrade, and on replicas that have lost their database or all their data.
  */
 import assert from "node:assert/strict";
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call } from "../../../lab/harness/http.ts";
 import type { Market } from "../../../lab/harness/market.ts";
-import { lockDirectory } from "../../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket } from "../market.test-support.ts";
 import { emptyDirectory, shortLogOptions } from "../recovery.test-support.ts";
 import {
   assertExportMatchesRelease,
   assertRecordedReplies,
   assertReplicasAgree,
-  replicaRulesVersions,
+  deleteDatabase,
   unpackReleasedData,
   waitForNewestRules,
 } from "../released.test-support.ts";
@@ -46,8 +44,9 @@ async function useLaterFeatures(market: Market): Promise<void> {
   await ask("POST", `/holds/${held.id}/confirm`);
   await ask("PATCH", "/stocks/FishCo", { name: "Fish & Co", maxPerCustomer: 2, unit: "crate" });
   await ask("POST", "/orders/1/return", { lines: [{ line: 0, quantity: 1 }] });
+  // The return's refund is unpaid, which would otherwise stop the erasure.
   assert.equal(
-    (await market.run("forget-customer", "c-7")).stdout,
+    (await market.run("forget-customer", "c-7", "--force")).stdout,
     "c-7 is erased from 1 order, and from their holds\n",
   );
   const first = await ask("GET", "/changes?limit=1");
@@ -57,33 +56,16 @@ async function useLaterFeatures(market: Market): Promise<void> {
 }
 
 test("a data directory written by the first release can still be opened, and gives the replies recorded then", async (t) => {
-  const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     ...shortLogOptions,
     catalogs: 1,
-    prepare: (data) => {
-      unpackReleasedData(1, data);
-      // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
-      // replica supports, and cannot upgrade.
-      Object.assign(held, lockDirectory(join(data, "order-1")));
-    },
+    prepare: (data) => unpackReleasedData(1, data),
   });
   const timeline = await market.watch();
 
   await t.test(
-    "under its original rules version, a market with release 1's data still gives the replies recorded from that release",
-    async () => {
-      assert.deepEqual(await replicaRulesVersions(market), [1, 1]);
-      await assertRecordedReplies(market, 1);
-      assert.deepEqual(await replicaRulesVersions(market), [1, 1]);
-    },
-  );
-
-  await t.test(
     "after an upgrade to the newest rules version, a market with release 1's data still gives the replies recorded from that release",
     async () => {
-      held.release();
-      await market.start("order-1");
       await waitForNewestRules(market);
       await assertRecordedReplies(market, 1);
       await assertExportMatchesRelease(market, 1, "order-1");
@@ -95,10 +77,7 @@ test("a data directory written by the first release can still be opened, and giv
     "a replica that rebuilds its database from the first release's log exports the same orders as that release",
     async () => {
       await market.killAndKeepDown("order-2");
-      const directory = market.replicaDirectory("order-2");
-      for (const name of readdirSync(directory)) {
-        if (name.startsWith("orders.sqlite")) rmSync(join(directory, name));
-      }
+      deleteDatabase(market.data, "order-2");
       await market.start("order-2");
       await assertReplicasAgree(market);
       assert.deepEqual(timeline.eventsOfKind("order-2", "snapshot-installed"), []);

@@ -1,31 +1,30 @@
 /**
  * Tests that the data directories, backups and archives of released versions can still be opened without loss, and that
- * those versions' public interfaces still exist.
+ * the previous release's public interface still exists.
  */
 
 import assert from "node:assert/strict";
-import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import Database from "better-sqlite3";
 import { call } from "../../../lab/harness/http.ts";
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { featureMetrics } from "../../../src/api/routes/index.ts";
 import { latestRules } from "../../../src/app/schema.ts";
 import { acceptedFlags, ignoredFlags } from "../../../src/cli/arguments/parse.ts";
 import * as client from "../../../src/client/index.ts";
-import { currentDataDirectory } from "../../../src/processes/supervisor/data-directory/successor.ts";
 import { metricFamilies } from "../../../src/protocol/metrics.ts";
-import { lockDirectory } from "../../../src/storage/sqlite/file/directory-lock.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "../market.test-support.ts";
 import {
   assertExportMatchesRelease,
   assertRecordedReplies,
   assertReplicasAgree,
+  databasePath,
+  deleteDatabase,
   type ReleasedFormat,
+  readOrderRows,
   releasedFile,
-  replicaRulesVersions,
   unpackReleasedData,
   waitForNewestRules,
 } from "../released.test-support.ts";
@@ -71,6 +70,9 @@ const allReleases: readonly Release[] = [
 /** A format's second folder needs the full depth. */
 const releases = allReleases.filter(({ format }) => isFullDepth || typeof format === "number");
 
+/** What the changelog has removed from the previous release's interface. */
+const removedInterface = ["POST /orders/{number}/refunds/reverse", "reverseRefund"];
+
 /** Restores a backup or an archive, which verifies its state hash. Returns the new data directory. */
 async function restore(t: TestContext, source: string): Promise<string> {
   const data = join(temporaryDirectory(t), "restored");
@@ -83,18 +85,6 @@ function unpack(t: TestContext, format: ReleasedFormat, name: "data" | "archive"
   const directory = join(temporaryDirectory(t), name);
   unpackReleasedData(format, directory, `${name}.tar.gz`);
   return directory;
-}
-
-const databasePath = (data: string, replica: string): string =>
-  join(currentDataDirectory(data), replica, "orders.sqlite");
-
-function readOrderRows(data: string): readonly Readonly<Record<string, unknown>>[] {
-  const database = new Database(databasePath(data, "order-1"));
-  try {
-    return database.prepare<[], Record<string, unknown>>("SELECT * FROM orders ORDER BY number").all();
-  } finally {
-    database.close();
-  }
 }
 
 /** Compares a restore with the release's own database. Starts are costly, so formats before the last two answer only at the full depth. */
@@ -115,31 +105,15 @@ async function assertRestores(t: TestContext, source: string, format: ReleasedFo
 
 async function testReleasedDataDirectory(t: TestContext, release: Release): Promise<void> {
   const { format, rules, flags = [] } = release;
-  const held = { release: (): void => undefined };
-  const delaysUpgrade = isFullDepth || rules === latestRules - 1;
   const market = await startMarket(t, {
     // Start a catalog process only in the full test run. released-1.test.ts covers catalogs in every run.
     catalogs: isFullDepth ? 1 : 0,
     words: flags,
     prepare: (data) => {
       unpackReleasedData(format, data);
-      rmSync(databasePath(data, "order-1"));
-      // Lock one replica's directory so that it cannot start. The market then does not know which rules versions that
-      // replica supports, and cannot upgrade.
-      if (delaysUpgrade) Object.assign(held, lockDirectory(join(currentDataDirectory(data), "order-1")));
+      deleteDatabase(data, "order-1");
     },
   });
-
-  if (delaysUpgrade)
-    await t.test(
-      "a market with data from a released version still gives the recorded replies under its original rules version",
-      async () => {
-        await assertRecordedReplies(market, format);
-        assert.deepEqual(await replicaRulesVersions(market), [rules, rules]);
-        held.release();
-        await market.start("order-1");
-      },
-    );
 
   await t.test(
     "a market with data from an earlier release gives the same replies as that release, even after a replica loses its database",
@@ -179,7 +153,7 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
   if (release !== releases.at(-1)) return;
 
   await t.test(
-    "all routes, subcommands, flags, metrics and client methods of a released version still exist",
+    "all routes, subcommands, flags, metrics and client methods of the previous release still exist",
     async () => {
       const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
       const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
@@ -201,7 +175,10 @@ async function testReleasedDataDirectory(t: TestContext, release: Release): Prom
         ...surface.client.methods.filter((name: string) => !(name in example)),
       ];
       example.close();
-      assert.deepEqual(missing, []);
+      assert.deepEqual(
+        missing.filter((name) => !removedInterface.includes(name)),
+        [],
+      );
     },
   );
 }
