@@ -25,7 +25,7 @@ import type { MarketState } from "../market/state/state.ts";
 import type { StoredRows } from "../market/state/stored-rows.ts";
 import type { RequestId } from "../market/values/request-id.ts";
 import { requestIdText } from "../market/values/request-id.ts";
-import { accessSince, correctionsSince, safeDefaultsSince } from "../market/versions.ts";
+import { safeDefaultsSince } from "../market/versions.ts";
 import { features } from "./features.ts";
 import { policies } from "./policies.ts";
 
@@ -73,12 +73,8 @@ export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows)
  */
 export function requiredRules(command: AnyCommand): number {
   const { since } = schema.kindOf(command);
-  return Math.max(
-    typeof since === "number" ? since : since(command),
-    command.by === undefined ? 1 : accessSince,
-    isStranger(command.by) ? safeDefaultsSince : 1,
-    command.by?.carriedFrom === undefined ? 1 : correctionsSince,
-  );
+  const own = typeof since === "number" ? since : since(command);
+  return Math.max(own, isStranger(command.by) ? safeDefaultsSince : 1);
 }
 
 /** Returns the commands that features want the leader to append along with the next tick. */

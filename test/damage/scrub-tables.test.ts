@@ -15,7 +15,7 @@ import { shortHistory } from "./short-history.ts";
 
 /** The damage that a scrub need not find, by the reason. */
 const exemptions = {
-  "only older programs read it": /^return_details\.|^(returns|refunds)\.(at|lines|restocked)$/,
+  "only older programs read it": /^(returns|refunds)\.(at|lines|restocked)$/,
   "a copy verifies it": /^copying\./,
   "only a start reads it, and verifies it": /^(market\.(cluster|replica)|state_seal\.rows_hash)$/,
   "differing marks discard the sums": /^(sales|cash|tax_sums)_mark\./,

@@ -84,9 +84,7 @@ test("every frozen sample of a command, reply, row or frame still encodes to the
 
 test("no command or table is added to an already released rules version, and that version's settings are unchanged", () => {
   const frozen = new Set(samples.map(({ type, value }) => (type === "command" ? value.kind : type)));
-  // A policy can turn the `since` of an assembled command into a function, so the declarations count too.
-  const declared = schema.features.flatMap(({ commands }) => commands);
-  const claims = [...schema.commands, ...declared, ...schema.featureTables].filter(
+  const claims = [...schema.commands, ...schema.featureTables].filter(
     ({ since }) => typeof since === "number" && since <= latestReleasedRules,
   );
   assert.deepEqual(

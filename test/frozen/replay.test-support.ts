@@ -105,8 +105,8 @@ export async function replay(entries: readonly Uint8Array[]): Promise<ReplaySumm
   }
 }
 
-/** New files lack two tables of the recordings. The releases that know them create them when they open a file. */
+/** New files lack three tables of the recordings. The releases that know them create them when they open a file. */
 export function withoutRemovedTables(recorded: Readonly<Record<string, string>>): Record<string, string> {
-  const { "table tax_mark": _, "table tax_totals": __, ...digests } = recorded;
+  const { "table tax_mark": _, "table tax_totals": __, "table return_details": ___, ...digests } = recorded;
   return digests;
 }

@@ -8,7 +8,7 @@ import {
   requestIdInSession,
   tick,
 } from "../../app/fixture.test-support.ts";
-import { type Command, type Reply, requiredRules, restoreMarket } from "../../app/schema.ts";
+import { type Command, type Reply, restoreMarket } from "../../app/schema.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { position } from "../../lib/units.ts";
 import type { Actor } from "../../market/changes/actor.ts";
@@ -74,7 +74,6 @@ test("a market that requires API keys refuses writes without a key or with a rev
 test("a request can be retried with a different API key, but not with a different note or buyer", () => {
   const { key, run } = shopWithApiKey();
   const again = { ...place, id: requestIdInSession(500) };
-  assert.equal(requiredRules({ ...again, by: operator }), 6);
   assert.equal(outcome(run(again, { key, note: "a" })), "placed");
   assert.equal(outcome(run(again, { ...operator, note: "a" })), "replayed");
   assert.equal(outcome(run(again, { key, note: "b" })), "key-reused");

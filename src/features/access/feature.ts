@@ -31,7 +31,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { accessSince, correctionsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
+import { accessSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { buyerHoldsTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
@@ -102,7 +102,7 @@ const addKey = command({
   ...commandDefaults,
   kind: "add-key",
   code: 34,
-  since: ({ scopes }) => (scopes.includes("fulfill") ? correctionsSince : accessSince),
+  since: accessSince,
   from: "client",
   body: { name: publicKeyFields.name, scopes: publicKeyFields.scopes, nonce: excludeFromRetryHash(hash) },
   replies: [keyAddedReply],
@@ -193,7 +193,7 @@ const applyStartupAccessFlag = command({
   affects: affectsAllItems,
   kind: "start-access",
   code: 37,
-  since: ({ isMinimum }) => (isMinimum ? correctionsSince : accessSince),
+  since: accessSince,
   from: "frontend",
   body: { access: choice(accessKinds), run: varint() },
   later: { code: 231, body: { isMinimum: optional(1, constant(true)) } },

@@ -15,13 +15,12 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
+import { journalSince, stockSince } from "../../market/versions.ts";
 import {
   addLineItemsToWriteSet,
   checkSingleLineOrder,
   describeLines,
   estimateAllocationWork,
-  minRulesForLines,
 } from "../orders/order-request.ts";
 import { invalidAdjustments, lineRefusals, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
@@ -42,15 +41,7 @@ import {
   refundRefusal,
   releasedReply,
 } from "./replies.ts";
-import {
-  changeHoldBody,
-  confirmationBody,
-  extensionBody,
-  holdBody,
-  holdRules,
-  minRulesForConfirmation,
-  minRulesForDuration,
-} from "./requests.ts";
+import { changeHoldBody, confirmationBody, extensionBody, holdBody, holdRules } from "./requests.ts";
 import {
   confirmHold,
   currentHold,
@@ -117,7 +108,7 @@ const holdCommand = command({
   ...commandDefaults,
   kind: "hold",
   code: 12,
-  since: (request) => Math.max(minRulesForLines(request, journalSince), minRulesForDuration(request)),
+  since: journalSince,
   body: holdBody,
   problem: checkSingleLineOrder,
   affects(request, writeSet) {
@@ -138,11 +129,7 @@ const confirmCommand = command({
   ...commandDefaults,
   kind: "confirm-hold",
   code: 13,
-  since: (request) =>
-    minRulesForConfirmation(
-      request,
-      (request.version ?? request.totalMinor) === undefined ? journalSince : stockSince,
-    ),
+  since: journalSince,
   body: confirmationBody,
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
@@ -166,7 +153,7 @@ const releaseCommand = command({
   ...commandDefaults,
   kind: "release-hold",
   code: 14,
-  since: ({ writeOff }) => (writeOff ? integritySince : journalSince),
+  since: journalSince,
   body: { hold: hash },
   later: { code: 151, body: writeOffField(1) },
   affects: (request, writeSet) =>
@@ -183,7 +170,7 @@ const releaseManyCommand = command({
   ...commandDefaults,
   kind: "release-holds",
   code: 54,
-  since: ({ writeOff }) => (writeOff ? integritySince : stockSince),
+  since: stockSince,
   body: { ...holdFilter, ...writeOffField(16) },
   affects: affectsWithdrawnOffers,
   work: workPerTurn,
@@ -199,8 +186,7 @@ const changeHoldCommand = command({
   ...commandDefaults,
   kind: "change-hold",
   code: 53,
-  since: (request) =>
-    Math.max(minRulesForLines(request, stockSince), request.ticksMax === undefined ? 0 : integritySince),
+  since: stockSince,
   body: changeHoldBody,
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);
@@ -227,7 +213,7 @@ const extendCommand = command({
   ...commandDefaults,
   kind: "extend-hold",
   code: 15,
-  since: minRulesForDuration,
+  since: journalSince,
   body: extensionBody,
   affects: affectsNoItems,
   workIn: estimateCostOfHeldComponents,

@@ -19,7 +19,7 @@ import { loadJournalRow, loadOrderState, type Transaction } from "../../market/s
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { connectorsSince, salesSince } from "../../market/versions.ts";
+import { salesSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { checkAndAllocateLines } from "../orders/place-order.ts";
 import { invalidAdjustments, placedReply, shippedBeforeRestore } from "../orders/replies.ts";
@@ -51,7 +51,7 @@ import {
   keyedByHold,
   refundRefusal,
 } from "./replies.ts";
-import { confirmationBody, holdRules, minRulesForConfirmation } from "./requests.ts";
+import { confirmationBody, holdRules } from "./requests.ts";
 import { convertHoldToOrder, estimateCostOfHeldComponents, expireHold, storeEndedHold } from "./rules.ts";
 import {
   checkShippedBeforeRestore,
@@ -257,8 +257,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
 const settleCommand = command({
   kind: "settle-hold",
   code: 120,
-  since: (request) =>
-    request.order === undefined ? minRulesForConfirmation(request, salesSince) : connectorsSince,
+  since: salesSince,
   from: "client",
   body: settleHoldCommandFields,
   loads: ({ recorded, order }) => ({

@@ -1,12 +1,12 @@
 /** The request bodies for holds, and their limits. */
 
-import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
+import { integer, optional, varint } from "../../lib/codec.ts";
 import { excludeFromRetryHash } from "../../market/core/command.ts";
 import { defineRuleSet } from "../../market/rules.ts";
-import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
+import { adjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
-import { allocationsSince, integritySince, journalSince, salesSince } from "../../market/versions.ts";
+import { allocationsSince, integritySince, journalSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /**
@@ -58,12 +58,6 @@ export const confirmationBody = {
   metadata: optional(64, metadata),
 };
 
-/** Returns the lowest rules version that supports all fields of the confirmation, and at least `base`. */
-export const minRulesForConfirmation = (request: RecordOf<typeof confirmationBody>, base: number): number =>
-  (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined
-    ? base
-    : minRulesForAdjustments(request.adjustments);
-
 export const changeHoldBody = {
   hold: hash,
   lines: requestedLines,
@@ -76,13 +70,6 @@ export const changeHoldBody = {
    */
   ticksMax: excludeFromRetryHash(optional(2, ticks)),
 };
-
-/** Returns the lowest rules version that allows the requested hold durations. */
-export const minRulesForDuration = (request: {
-  readonly ticks: number;
-  readonly ticksMax: number;
-}): number =>
-  Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : journalSince;
 
 /**
  * The body of `extend-hold`. The hold then lasts at least `ticks` from now, but no longer than `ticksMax` from its

@@ -10,7 +10,7 @@ import { query } from "../../market/core/query.ts";
 import { tableIndexOf } from "../../market/state/market.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { connectorsSince, integritySince, journalSince } from "../../market/versions.ts";
+import { journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { deliveryNameTaken, stockDelivery } from "./deliveries.ts";
@@ -37,7 +37,7 @@ const stageCommand = command({
   ...commandDefaults,
   kind: "stage-import",
   code: 23,
-  since: ({ rows, isDryRun }) => Math.max(minRulesForRows(rows), isDryRun ? integritySince : journalSince),
+  since: ({ rows }) => minRulesForRows(rows),
   from: "client",
   body: {
     /** The import's random id. */
@@ -66,7 +66,6 @@ const commitCommand = command({
   code: 24,
   from: "client",
   body: { import: hash, parts: varint() },
-  since: ({ isDryRun, delivery }) => (delivery ? connectorsSince : isDryRun ? integritySince : journalSince),
   later: { code: 170, body: { isDryRun: optional(1, constant(true)), delivery: optional(2, stockDelivery) } },
   affects: (request, writeSet) => (request.isDryRun ? undefined : affectsAllItems(request, writeSet)),
   work: workPerTurn,

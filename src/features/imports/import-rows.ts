@@ -17,14 +17,13 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocationListCodec } from "../../market/items/item-stock.ts";
 import { minRulesForTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { copiedBytes } from "../../market/values/field-codecs.ts";
-import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
+import { journalSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 import { itemSource } from "./sources.ts";
@@ -124,20 +123,11 @@ export function editWithoutStockReductions({
   return { ...edit, ...(delta > 0 && { delta }), ...(added.length > 0 && { stocks: added }) };
 }
 
-function minRulesForRow(row: ImportRow): number {
-  if (row.kind === "add-location") return stockSince;
-  const terms = minRulesForTerms(row.kind === "add-item" ? row.item : row);
-  if ("source" in row || "moved" in row) return Math.max(terms, integritySince);
-  const hasStocks =
-    row.kind === "add-item"
-      ? hasStockFields(row.item)
-      : row.product !== undefined || (row.uses ?? row.stocks) !== undefined;
-  return Math.max(terms, hasStocks ? stockSince : journalSince);
-}
-
-/** Returns the lowest rules version that supports all of the rows. */
+/** Returns the lowest rules version that supports the terms of sale in the rows. */
 export function minRulesForRows(rows: Uint8Array): number {
   let version = journalSince;
-  for (const row of decodeImportRows(rows)) version = Math.max(version, minRulesForRow(row));
+  for (const row of decodeImportRows(rows))
+    if (row.kind !== "add-location")
+      version = Math.max(version, minRulesForTerms(row.kind === "add-item" ? row.item : row));
   return version;
 }

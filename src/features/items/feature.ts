@@ -9,7 +9,6 @@ import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition } from "../../market/definition/definition-codec.ts";
 import { type ProductRequest, variantOptions } from "../../market/items/item-links.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
@@ -25,7 +24,7 @@ import { findLocation } from "../../market/stock/locations.ts";
 import { itemName, itemText, price } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { connectorsSince, integritySince, journalSince, stockSince } from "../../market/versions.ts";
+import { integritySince, journalSince } from "../../market/versions.ts";
 import {
   additionRefusals,
   editRefusals,
@@ -54,10 +53,7 @@ const addCommand = command({
   ...commandDefaults,
   kind: "add-item",
   code: 2,
-  since({ item }) {
-    const others = hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince;
-    return Math.max(others, minRulesForTerms(item));
-  },
+  since: ({ item }) => minRulesForTerms(item),
   body: { item: itemDefinition },
   work: ({ item }) => singleItemWork + 3 * (item.stocks?.length ?? 0),
   affects(_, writeSet) {
@@ -165,11 +161,7 @@ const editCommand = command({
   ...editCommandDefaults,
   kind: "edit-item",
   code: 17,
-  since(request) {
-    const { product, uses, location } = request;
-    const others = product === undefined && (uses ?? location) === undefined ? journalSince : stockSince;
-    return Math.max(request.options ? connectorsSince : others, minRulesForTerms(request));
-  },
+  since: (request) => Math.max(journalSince, minRulesForTerms(request)),
   later: {
     code: 55,
     body: { ...linkFields, location: optional(4, locationName), options: optional(8, variantOptions) },

@@ -14,7 +14,7 @@ import { reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { table } from "../../market/tables/table.ts";
 import { singleItemWork } from "../../market/values/work.ts";
-import { correctionsSince, integritySince } from "../../market/versions.ts";
+import { integritySince } from "../../market/versions.ts";
 
 export const itemDefaultsRow = record("the defaults for new items", fields);
 
@@ -40,8 +40,7 @@ export const itemDefaultsOf = (market: Market): ItemDefaults =>
 const setDefaultsCommand = command({
   kind: "set-item-defaults",
   code: 212,
-  since: ({ keepsShipping, coversBundles, saleUnitsPerBuyer }) =>
-    (keepsShipping ?? coversBundles ?? saleUnitsPerBuyer) === undefined ? integritySince : correctionsSince,
+  since: integritySince,
   from: "client",
   body: {
     requiresShipping: fields.requiresShipping,

@@ -26,7 +26,7 @@ import { recordChange, recordItemChange, type Transaction } from "../../market/s
 import { changeLinks } from "../../market/stock/link-items.ts";
 import { foldName } from "../../market/values/names.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { integritySince, stockSince } from "../../market/versions.ts";
+import { stockSince } from "../../market/versions.ts";
 import { movePurchases } from "../customers/purchases.ts";
 import { linkRules } from "./link-edit.ts";
 
@@ -98,8 +98,7 @@ export function changeProduct(
 const editCommand = command({
   kind: "edit-product",
   code: 50,
-  since: ({ name, terms }) =>
-    Math.max(name === undefined ? stockSince : integritySince, minRulesForTerms({ terms })),
+  since: ({ terms }) => Math.max(stockSince, minRulesForTerms({ terms })),
   later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },

@@ -21,7 +21,7 @@ import { type RefundTarget, refundableParts, refundTarget } from "../../market/t
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { orderFields } from "../../market/values/field-codecs.ts";
-import { allocationsSince, connectorsSince } from "../../market/versions.ts";
+import { allocationsSince } from "../../market/versions.ts";
 import {
   afterCancellationField,
   checkEventLimit,
@@ -130,7 +130,7 @@ const correctRefund = command({
   ...eventCommandDefaults,
   kind: "correct-refund",
   code: 243,
-  since: ({ reallocate }) => (reallocate ? connectorsSince : allocationsSince),
+  since: allocationsSince,
   body: correctionBody,
   affects: affectsNoItems,
   refusals: [

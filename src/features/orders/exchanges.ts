@@ -16,14 +16,13 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
-import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { balancesSince, connectorsSince, correctionsSince } from "../../market/versions.ts";
+import { integritySince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -169,15 +168,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since({ returned, offer, adjustments, paidElsewhere }) {
-    const isMissing = !returned.restock && returned.location !== undefined;
-    return Math.max(
-      minRulesForAdjustments(adjustments),
-      isMissing ? balancesSince : 0,
-      offer ? correctionsSince : 0,
-      paidElsewhere ? connectorsSince : 0,
-    );
-  },
+  since: integritySince,
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),

@@ -13,7 +13,6 @@ import { eventsOfKind } from "../../market/tables/order-events.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import type { Metadata } from "../../market/values/metadata.ts";
-import { connectorsSince } from "../../market/versions.ts";
 
 export const ifRevisionField = { ifRevision: optional(32768, varint()) };
 
@@ -43,7 +42,6 @@ export const refuseChangedOrder: Policy<
   { readonly kind: string; readonly order: OrderNumber; readonly ifRevision?: number },
   typeof orderChangedSince
 > = {
-  since: ({ ifRevision }) => (ifRevision === undefined ? 1 : connectorsSince),
   refusals: [orderChangedSince],
   decide(transaction, command, decide) {
     const seen = command.ifRevision;

@@ -106,10 +106,7 @@ const createCommand = command({
   ...commandDefaults,
   kind: "create-sale",
   code: 100,
-  since(request) {
-    if ((request.unitsPerBuyer ?? request.pacing) !== undefined) return correctionsSince;
-    return request.presale ? integritySince : salesSince;
-  },
+  since: salesSince,
   from: "client",
   body: {
     name: publicSaleFields.name,
@@ -271,8 +268,7 @@ const defineAdmitCommand = (unitsAwaited: WaitingListDemand) =>
     ...commandDefaults,
     kind: "admit",
     code: 102,
-    since: ({ steps }) =>
-      steps.some(({ barriers }) => barriers !== undefined) ? correctionsSince : salesSince,
+    since: salesSince,
     from: "leader",
     body: { steps: list(admissionStep, 1, saleLimits.running, "a number of sales") },
     propose(market) {

@@ -54,7 +54,7 @@ const addCommand = command({
   kind: "add-webhook",
   code: 30,
   from: "client",
-  since: ({ options }) => (options === undefined ? journalSince : connectorsSince),
+  since: journalSince,
   body: { url: webhookUrl },
   later: { code: 70, body: { options: optional(1, webhookOptions) } },
   replies: [webhookReply("webhook-added", 40)],
@@ -181,10 +181,7 @@ const reportCommand = command({
   ...commandDefaults,
   kind: "report-webhooks",
   code: 33,
-  since({ reports }) {
-    if (reports.some(({ progress }) => progress !== undefined)) return connectorsSince;
-    return reports.some(({ url }) => url !== undefined) ? allocationsSince : journalSince;
-  },
+  since: journalSince,
   from: "frontend",
   body: {
     /**

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { at, goods, openShop, requestIdInSession, type Shop, tick } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
-import { requiredRules, restoreMarket } from "../../app/schema.ts";
+import { restoreMarket } from "../../app/schema.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { position } from "../../lib/units.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
@@ -107,7 +107,6 @@ test("a webhook with concurrency is not stopped at the end of the retry period",
   sendReport(shop, 1, failing);
   shop.run([tick, tick]);
   assert.equal(sendReport(shop, 1, failing)?.failure?.isFinal, false);
-  assert.equal(requiredRules(add), 13);
 });
 
 test("a webhook is no longer marked as failing after one successful delivery, even if its position in the change feed is unchanged", () => {
@@ -142,7 +141,6 @@ test("rotating a webhook's secret records the new and the previous secret, and k
   assert.partialDeepStrictEqual(shop.runOne(rotation(4, 0, position(99))), {
     refusal: { reason: "webhook-not-found" },
   });
-  assert.equal(requiredRules(rotation(5, 0)), 6);
 });
 
 test("a market accepts at most 20 webhooks, and none under rules version 3", () => {
@@ -195,5 +193,4 @@ test("a move needs rules 12, and does not end a restore's pause", () => {
   const paused = sendReport(shop, 1, { webhook, error: stoppedByRestoreError, isFinal: true });
   const move = { kind: "move-webhook", id: requestIdInSession(1), webhook, url: `${url}/2` } as const;
   assert.partialDeepStrictEqual(shop.runOne(move), { webhook: { ...paused, url: move.url } });
-  assert.equal(requiredRules(move), 12);
 });

@@ -44,7 +44,8 @@ type WithoutPosition<Reply> = Reply extends unknown ? Omit<Reply, "position"> : 
 interface CommandBehaviour<C, Replies, Refusals, Changes> {
   /**
    * The rules version that introduced the command. The command may enter the log only after the market has adopted that
-   * version.
+   * version. A function gives a later version for later fields. It is needed for fields that are newer than
+   * `oldestServedRules`, and for those that a restore repeats, because it decides each copy under the lowest rules that fit.
    */
   readonly since: number | { of(command: C): number }["of"];
   /**

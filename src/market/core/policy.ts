@@ -13,8 +13,6 @@ import type { WriteSet } from "./write-set.ts";
  * command runs, in the same transaction. The type `C` lists the command's fields that the policy needs.
  */
 export interface Policy<C extends AnyCommand, Refusals = never> {
-  /** The rules version that the command needs for the fields that only this policy reads. */
-  since?(command: C): number;
   /** What the policy adds to the command's `workIn`, its estimated processing cost in this market. */
   workIn?(market: Market, command: C): number;
   readonly refusals: readonly Refusals[];
@@ -77,11 +75,9 @@ export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
 }
 
 function withPolicy(inner: CommandKind, policy: PolicyFor<AnyCommand>): CommandKind {
-  const [own, added] = [inner.since, policy.since];
   const { workIn } = policy;
   return {
     ...inner,
-    since: added ? (command) => Math.max(typeof own === "number" ? own : own(command), added(command)) : own,
     ...(workIn && {
       workIn: (market, command) => (inner.workIn?.(market, command) ?? 0) + workIn(market, command),
     }),

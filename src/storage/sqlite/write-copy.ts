@@ -292,7 +292,6 @@ function removeRowsBeyond(database: Database.Database, { nextOrder: orders, posi
     ...tablesKeyedByPosition,
     "batches",
     "returns",
-    "return_details",
     "order_events",
     "payment_events",
     "refunds",

@@ -129,7 +129,6 @@ export function appendOnlyWriters(
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const indexPayment = paymentEventWriter(database);
-  const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
   const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?, ?)");
   const fulfillments = fulfillmentWriter(database);
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
@@ -172,19 +171,9 @@ export function appendOnlyWriters(
           const key = schema.kindOfChange(change).key?.(change);
           if (key !== undefined) indexes.journalKeys.add([key, row.position]);
         }
-        for (const {
-          position,
-          order,
-          at,
-          lines,
-          restocked,
-          refundMinor = null,
-          exchangedFor = null,
-        } of returnsIn([row])) {
+        for (const { position, order, at, lines, restocked } of returnsIn([row])) {
           addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
           fulfillments.touch(order);
-          if ((refundMinor ?? exchangedFor) !== null)
-            addReturnDetails.run(position, refundMinor, exchangedFor);
         }
         for (const event of orderEventsIn([row])) {
           addEvent.run(event.order, event.position);

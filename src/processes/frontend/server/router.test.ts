@@ -79,3 +79,19 @@ test("a waiting-room poll takes the fast path even if the sale's name has percen
   for (const segment of ["drop", "Summer drop", "Zoë's (no. 2)!", "50 % / 50 %"].map(encodeURIComponent))
     assert.equal(router.findDirect(`/api/-/sales/${segment}/queue`)?.segment, segment);
 });
+
+test("a built-in route yields its path to items of the same name, unless stored markets have always shared it", () => {
+  for (const [resource, found] of [
+    ["keys", undefined],
+    ["holds", "/holds/:id"],
+  ] as const) {
+    const router = new Router([
+      { method: "DELETE", path: `/${resource}/:id`, isItemRoute: false },
+      { method: "GET", path: `/${resource}/:id`, isItemRoute: false },
+      { method: "GET", path: `/${resource}/:name`, isItemRoute: true },
+    ] as ServedRoute[]);
+    assert.equal(router.find("DELETE", `/${resource}/5`)?.route.path, found);
+    assert.equal(router.find("GET", `/${resource}/5`)?.route.isItemRoute, true);
+    assert.equal(router.find("GET", `/api/-/${resource}/5`)?.route.isItemRoute, false);
+  }
+});

@@ -114,20 +114,14 @@ CREATE TABLE IF NOT EXISTS erasures (
 `;
 
 /**
- * Tables for data that only some orders and returns have. `order_events` indexes the journal rows that contain an
+ * Tables for data that only some orders have. `order_events` indexes the journal rows that contain an
  * order's events. `refunds` holds a copy of each refund in the journal that involved no return of goods.
- * `return_details` serves earlier versions, which do not read returns from the journal.
  * payment-index.ts explains `payment_events`.
  */
 const detailTablesSql = `
 CREATE TABLE IF NOT EXISTS order_details (
   number INTEGER PRIMARY KEY,
   details TEXT NOT NULL
-) STRICT;
-CREATE TABLE IF NOT EXISTS return_details (
-  position INTEGER PRIMARY KEY,
-  refund_minor INTEGER,
-  exchanged_for INTEGER
 ) STRICT;
 CREATE TABLE IF NOT EXISTS refunds (
   position INTEGER PRIMARY KEY,
