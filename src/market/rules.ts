@@ -18,6 +18,7 @@ import {
   integritySince,
   journalSince,
   largeMarketsSince,
+  safeDefaultsSince,
   stockSince,
 } from "./versions.ts";
 
@@ -91,6 +92,8 @@ export const kernelRules = defineRuleSet(
     countsWriteOffs: false,
     /** Whether items count the units that customers sold to the market. */
     countsSellVolume: false,
+    /** If true, an actor that names nobody marks a stranger (changes/stranger.ts). Otherwise it is recorded like any other. */
+    marksStrangers: false,
     /**
      * A product keeps counting each customer's purchases after its `maxPerCustomer` limit is removed. If true, the
      * count also covers variants that are added while the product has no limit.
@@ -109,6 +112,7 @@ export const kernelRules = defineRuleSet(
     [correctionsSince]: { allowsLateExchanges: true },
     [balancesSince]: { showsSharedLimits: true },
     [allocationsSince]: { countsSellVolume: true },
+    [safeDefaultsSince]: { marksStrangers: true },
   },
 );
 

@@ -35,7 +35,7 @@ export const mutants: MutantTable = {
   "stranger-orders-hidden-item": {
     rule: "the rules refuse a stranger's order of a hidden item",
     file: "features/access/hidden-items.ts",
-    from: "isStranger(actor) ?",
+    from: "isFromStranger({ market, actor }) ?",
     to: "false ?",
   },
   "cache-skips-the-gate": {

@@ -5,7 +5,7 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId } from "../../lib/units.ts";
-import { isBuyerOrStranger, isStranger } from "../../market/changes/stranger.ts";
+import { isFromBuyerOrStranger, isFromStranger } from "../../market/changes/stranger.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { type ItemReference, referenceText } from "../../market/items/item-reference.ts";
@@ -73,7 +73,7 @@ function decideWithoutHiddenItems<Command extends LinesCommand, Decision extends
 export const refuseHiddenLinesPolicy: LinesPolicy<LinesCommand & { readonly hold: Hash128 }> = {
   refusals: [shortage, unknownItem],
   decide: ({ market, actor }, command, decide) =>
-    isBuyerOrStranger(actor)
+    isFromBuyerOrStranger({ market, actor })
       ? decideWithoutHiddenItems(market, command, decide, currentHold(market, command.hold))
       : decide(command),
 };
@@ -82,7 +82,7 @@ export const refuseHiddenLinesPolicy: LinesPolicy<LinesCommand & { readonly hold
 export const refuseHiddenOrderPolicy: LinesPolicy<LinesCommand> = {
   refusals: [shortage, unknownItem],
   decide: ({ market, actor }, command, decide) =>
-    isStranger(actor) ? decideWithoutHiddenItems(market, command, decide) : decide(command),
+    isFromStranger({ market, actor }) ? decideWithoutHiddenItems(market, command, decide) : decide(command),
 };
 
 export const refuseHiddenItemPolicy: Policy<
@@ -91,7 +91,7 @@ export const refuseHiddenItemPolicy: Policy<
 > = {
   refusals: [unknownItem],
   decide({ market, actor }, command, decide) {
-    return isBuyerOrStranger(actor) && isHidden(resolveItem(market, command.item) ?? {})
+    return isFromBuyerOrStranger({ market, actor }) && isHidden(resolveItem(market, command.item) ?? {})
       ? { reason: "item-not-found", item: referenceText(command.item) }
       : decide(command);
   },

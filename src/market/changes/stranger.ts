@@ -13,6 +13,15 @@ export const strangerActor: Actor = {};
 export const isStranger = (actor: Actor | undefined): boolean =>
   actor !== undefined && (actor.key ?? actor.buyer ?? actor.note ?? actor.carriedFrom) === undefined;
 
+interface Sent {
+  readonly market: { readonly rules: { readonly marksStrangers: boolean } };
+  readonly actor: Actor | undefined;
+}
+
+/** Whether the rules treat the command's sender as a stranger. */
+export const isFromStranger = ({ market, actor }: Sent): boolean =>
+  market.rules.marksStrangers && isStranger(actor);
+
 /** Whether hidden items are hidden from the command's sender. */
-export const isBuyerOrStranger = (actor: Actor | undefined): boolean =>
-  actor?.buyer !== undefined || isStranger(actor);
+export const isFromBuyerOrStranger = (sent: Sent): boolean =>
+  sent.actor?.buyer !== undefined || isFromStranger(sent);

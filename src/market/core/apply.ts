@@ -15,7 +15,7 @@ import { position } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
 import { actorRecorded } from "../changes/actor.ts";
 import { personalRowAt, withoutCustomer } from "../changes/erased-rows.ts";
-import { isStranger } from "../changes/stranger.ts";
+import { isFromStranger } from "../changes/stranger.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { Market } from "../state/market.ts";
 import type { AnyReply, Outcome, Refused, StoredReply } from "../state/reply.ts";
@@ -135,7 +135,7 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
   const result = kind.decide(transaction, command) ?? { kind: "done" };
   if (
     transaction.actor !== undefined &&
-    !isStranger(transaction.actor) &&
+    !isFromStranger(transaction) &&
     (hasRecordedChanges(transaction) || transaction.cancellations.size > cancellations)
   )
     recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
