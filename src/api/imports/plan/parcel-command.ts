@@ -21,11 +21,8 @@ export interface ImportedParcel {
   readonly state: OrderState;
   /** The order as packers see it. Its `parts` are the unshipped units. */
   readonly packingView: PackingOrder;
-  /**
-   * The parts that the packers still have to fetch. Absent if the market's version is too old to accept the field
-   * `parts` in a `FulfillCommand`.
-   */
-  readonly restOfPickList: ListedParts | undefined;
+  /** The parts that the packers still have to fetch. */
+  readonly restOfPickList: ListedParts;
   /** The table's tracking texts for this order, except those of shipping labels that the table marks as voided. */
   readonly tableTexts: ReadonlySet<string>;
   readonly tableTextsIncludingVoided: ReadonlySet<string>;
@@ -68,10 +65,7 @@ export function commandFromRows(parcel: ImportedParcel): FulfillCommand | Findin
     return finding.parcelConflict`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
   const locationsDiffer = new Set(rows.map((row) => foldName(row.location ?? ""))).size > 1;
   const hasOneLocation = !locationsDiffer && location !== undefined;
-  // No pick list is read for a market that is too old to accept `parts`.
-  const marketAcceptsParts = parcel.restOfPickList !== undefined;
-  const parts =
-    marketAcceptsParts && !hasOneLocation ? rows.flatMap((row) => partsOfRow(state.order, row)) : [];
+  const parts = hasOneLocation ? [] : rows.flatMap((row) => partsOfRow(state.order, row));
   // A command without `parts` cannot name several locations. The market then takes each unit from the location that the
   // order expects, which is correct only if the rows name those same locations.
   if (locationsDiffer && parts.length === 0 && !rows.every((row) => agreesWithOrder(row, packingView)))

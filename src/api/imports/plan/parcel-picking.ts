@@ -38,11 +38,9 @@ type Share = ReturnType<typeof parcelAtLocation>;
 export function followPickList(
   parcel: ImportedParcel,
   fromRows: FulfillCommand,
-): { readonly command: FulfillCommand; readonly restOfPickList: ListedParts | undefined } | Finding {
+): { readonly command: FulfillCommand; readonly restOfPickList: ListedParts } | Finding {
   // `state` is the order with its recorded parcels. `restOfPickList` is what the table's earlier parcels have left.
   const { state, rows, restOfPickList } = parcel;
-  // No pick list is read for a market that still runs a version of Bazaar in which parcels have no parts.
-  if (restOfPickList === undefined) return { command: fromRows, restOfPickList };
 
   // 1. Compare the rows with the order's parcels that have the same tracking text.
   const comparison = compareWithRecordedParcels(state, rows);

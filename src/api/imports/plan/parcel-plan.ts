@@ -23,7 +23,7 @@ export interface ParcelPlan {
   /** The order as it will be after the command. The order's next parcel is planned from this state. */
   readonly stateAfter: OrderState;
   /** The units that the packers still have to fetch after this parcel. The order's next parcel takes from these. */
-  readonly restOfPickList: ListedParts | undefined;
+  readonly restOfPickList: ListedParts;
 }
 
 /** Whether a parcel was refused because the order does not have its units left to ship. */

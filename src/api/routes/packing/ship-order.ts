@@ -62,7 +62,7 @@ export const workPerParcel = (state: OrderState | undefined): number => (state ?
  * Describes an order between two parcels. `packingView` is the order as packers see it, with its unshipped units.
  * `restOfPickList` has the units that the packers still have to fetch.
  */
-const progressOf = (state: OrderState, restOfPickList: ListedParts | undefined) => ({
+const progressOf = (state: OrderState, restOfPickList: ListedParts) => ({
   state,
   packingView: packingOrder(state),
   restOfPickList,
@@ -70,7 +70,6 @@ const progressOf = (state: OrderState, restOfPickList: ListedParts | undefined) 
 
 /**
  * Records the order's parcels, and returns an outcome for each. A dry run only plans them. `reads` queries the market.
- * `pickList` is undefined if the market is too old to record from which locations a parcel's units were picked.
  * Rejects with `TableUnavailable` if the market stops answering.
  */
 export async function shipOrder(
@@ -78,7 +77,7 @@ export async function shipOrder(
   reads: TableReads,
   file: ParcelFile,
   { order, rows, state }: OrderWithRows,
-  pickList: ListedParts | undefined,
+  pickList: ListedParts,
 ): Promise<OrderResult> {
   // Says when to yield to the event loop, so that a large order does not delay other requests.
   const workBudget = new TurnWorkBudget();
@@ -130,7 +129,6 @@ async function shipParcel(
   if (plan.warning) file.rowWarnings.add((parcel.rows[0] as ParcelRow).fileLine, plan.warning);
   if (query.dryRun) return plan;
   const { command } = plan;
-  // The command records who has sent it, unless the market is too old for that.
   const by = actorForCommands(context, http);
   const reply = await submitWithRequestId(context, (id) => ({ ...command, id, ...(by && { by }) }));
   // The outcome is unknown if no reply came, or if the market no longer remembers the request's id (`too-old`).
