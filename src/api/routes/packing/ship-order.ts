@@ -95,9 +95,9 @@ export async function shipOrder(
   const outcomes: ParcelOutcome[] = [];
   for (const parcelRows of rowsByText.values()) {
     if (workBudget.shouldYieldAfter(workPerParcel(progress?.state))) await setImmediate();
-    if (progress?.restOfPickList && !isPickListCurrent(progress.restOfPickList, progress.packingView)) {
+    if (progress && !isPickListCurrent(progress.restOfPickList, progress.packingView)) {
       const { orders } = await new StockPicker(await TableReads.open(call.context)).pick([progress.state]);
-      progress = { ...progress, restOfPickList: orders[0]?.parts };
+      progress = { ...progress, restOfPickList: orders[0]?.parts ?? [] };
     }
     let result: ParcelPlan | Refusal | Finding;
     if (progress === undefined) result = { reason: "order-not-found", order };
