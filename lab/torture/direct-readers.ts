@@ -6,6 +6,7 @@
  */
 
 import { readItemRows } from "../../src/api/http/reads/decoding.ts";
+import { latestRules } from "../../src/app/schema.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
 import { Dialer } from "../../src/lib/net/dialer.ts";
@@ -66,7 +67,7 @@ class DirectReader {
             cluster: reading.cluster,
             role: "frontend",
             name,
-            id: 0,
+            id: latestRules,
             incarnation: 1,
           });
         },

@@ -43,10 +43,7 @@ export const copyRequests = {
    */
   answers: frame(51, record("a message", { cursor: varint() })),
   cancellations: frame(55, record("a message", { cursor: varint() })),
-  /**
-   * Requests the rows of the change journal after `cursor`. Older replicas do not know this request, so it is sent only
-   * if the market's rules version has a journal.
-   */
+  /** Requests the rows of the change journal after `cursor`. */
   journal: frame(57, record("a message", { cursor: varint() })),
   /**
    * Asks for the newest rules version supported by every process connected to this replica. It may be sent at any time,

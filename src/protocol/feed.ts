@@ -7,8 +7,7 @@
  * It then sends an `appliedChange` for every later entry, without gaps.
  *
  * A follower may delay applying entries unless a read is waiting for them (processes/replica/apply-pace.ts). So a
- * catalog reports the log position that its reads wait for. Older versions lack these reports, so they are negotiated:
- * the catalog offers them in `followRequest`, and the replica asks for them.
+ * catalog reports the log position that its reads wait for.
  */
 import type { CodecValue } from "../lib/codec.ts";
 import { boolean, bytes, optionalAtEnd, record, varint } from "../lib/codec.ts";
@@ -22,8 +21,9 @@ import type { LogIndex, Position } from "../lib/units.ts";
 export const followRequest = {
   kind: 27,
   ...record("a message", {
-    /** The newest rules version that the catalog supports. If absent, the catalog supports only version 1. */
+    /** The newest rules version that the catalog supports. */
     knownRules: optionalAtEnd(varint()),
+    /** Always true. Without it, a replica of the previous release would not ask for `awaitedPosition`. */
     canReportAwaited: optionalAtEnd(boolean),
   }),
 };

@@ -19,7 +19,7 @@ export interface Hello {
   readonly name: string;
   /**
    * For an order replica or a `copier`, the replica's id. A front-end instead sends the newest rules version that it
-   * supports; older front-ends send 0.
+   * supports.
    */
   readonly id: number;
   /**

@@ -151,7 +151,7 @@ const claimKeyCodec: Codec<ItemId | string> = {
  * cache until the claim ends.
  *
  * The leader then needs no acknowledgement for an entry that changes only claimed items, whoever submitted its
- * commands. Such an entry is called *covered*. Claims exist from protocol version 3 on.
+ * commands. Such an entry is called *covered*.
  */
 export const claim = frame(
   80,

@@ -65,8 +65,7 @@ export type ReadReply =
       readonly more: boolean;
       /**
        * Set if a search stopped early. Orders numbered below this value have not been searched yet, so there may be
-       * more matches even if this reply has none. Older front-ends do not get this field; if `more` is set, they
-       * continue below the reply's last order.
+       * more matches even if this reply has none.
        */
       readonly next?: number;
       /** The number of rows, followed by the rows in their binary encoding. */
@@ -137,19 +136,8 @@ const leaderIdCodec: Codec<ReplicaId | undefined> = {
   },
 };
 
-/** The protocol version that introduced each capability. Programs that send no version use version 1. */
-export const minProtocolFor = {
-  readDeadlines: 2,
-  claims: 3,
-  reports: 4,
-  parts: 5,
-  wake: 5,
-  awaited: 6,
-  traced: 6,
-  waitingListWork: 7,
-} as const;
-
-export const latestProtocol = minProtocolFor.waitingListWork;
+/** The version of this protocol. Front-ends of the previous release need it in every `leadership` frame. */
+export const latestProtocol = 7;
 
 /** Replica → front-end: says who the leader is. It is sent after connecting, and whenever one of its fields changes. */
 const leadership = record("a message", {
@@ -157,11 +145,10 @@ const leadership = record("a message", {
   leader: leaderIdCodec,
   /** Whether the sender itself is the leader and accepts submissions. */
   leading: boolean,
-  /** The rules version that the market has adopted. Older programs omit this field, and support only version 1. */
+  /** The rules version that the market has adopted. */
   rules: optionalAtEnd(rulesNotice),
   /**
-   * The newest version of this protocol that the sender understands, by default 1. It can be encoded only if the
-   * previous field, `rules`, is present.
+   * The sender's `latestProtocol`. It can be encoded only if the previous field, `rules`, is present.
    */
   protocol: optionalAtEnd(varint()),
   /**
@@ -192,15 +179,9 @@ const leadership = record("a message", {
 });
 export type LeadershipNotice = CodecValue<typeof leadership>;
 
-/** Encodes the newest rules version that the sender supports. Older programs send nothing, which means version 1. */
-const knownRules: Codec<number> = {
-  write: (body, version) => body.varint(version),
-  read: (body) => (body.remaining === 0 ? 1 : body.varint()),
-};
-
 /**
- * All frames between front-ends, replicas and catalogs. In `leadership` and `knownRules`, bytes after the known fields
- * are ignored, so that later versions can add fields.
+ * All frames between front-ends, replicas and catalogs. In `leadership`, bytes after the known fields are
+ * ignored, so that later versions can add fields.
  */
 export const serviceFrames = {
   submissions: frame(16, listUntilEnd(submission)),
@@ -223,11 +204,8 @@ export const serviceFrames = {
   awaited: awaitedPosition,
   feedItems,
   change: appliedChange,
-  /**
-   * Front-end → replica: the newest rules version that the front-end supports. Sent only if the replica has itself
-   * reported a rules version.
-   */
-  knownRules: { kind: 30, ...knownRules },
+  /** Front-end → replica: repeats the rules version of the hello. Only the previous release sends it. */
+  knownRules: frame(30, varint()),
   /** Front-end → replica: wakes an idle replica, because requests are waiting and the leader is silent. */
   wake: frame(90, record("a message", {})),
   /**

@@ -103,7 +103,7 @@ const cancelCommand = command({
 
 /**
  * For each encoded order in a batch (`EncodedOrders.bodies`), estimates the part of its processing cost that depends on
- * the market's stock. Returns one row per order. Replicas answer this query from protocol version 5 on.
+ * the market's stock. Returns one row per order.
  */
 const orderCostEstimateQuery = query({
   kind: "stock-work",

@@ -29,7 +29,7 @@ export function estimateListWork(market: Market, { lines, side }: UnitsRequest):
 
 /**
  * Runs `estimateListWork` for each encoded order of a batch (`EncodedOrders.bodies`). Returns one row per order, or none
- * if the market has too few lists to matter. Replicas answer this query from protocol version 7 on.
+ * if the market has too few lists to matter.
  */
 export const listWorkQuery = query({
   kind: "waiting-list-work",

@@ -55,7 +55,7 @@ export const revenueReport = record("a report of sales", {
 });
 export type RevenueReport = CodecValue<typeof revenueReport>;
 
-/** Removes the parts that a front-end has not asked for. An older front-end could not decode them. */
+/** Removes the parts that a front-end has not asked for. */
 export function reportAsAsked(
   { cash, taxes, ...report }: RevenueReport,
   { withCash, withTaxes, withTaxable }: Partial<Record<"withCash" | "withTaxes" | "withTaxable", true>>,

@@ -22,11 +22,6 @@ export class FakeFeed {
   readonly hellos: Hello[] = [];
   /** Accepts connections but sends nothing, like a paused process. */
   silent = false;
-  /**
-   * Whether this fake replica asks catalogs to report the log positions that pending reads are waiting for. Replicas of
-   * older versions do not ask.
-   */
-  asksForAwaited = true;
   /** The log positions that pending reads are waiting for, as reported by the catalogs. */
   readonly awaited: number[] = [];
 
@@ -77,7 +72,7 @@ export class FakeFeed {
     if (this.silent) return;
     const notice = { term: term(1), leader: undefined, leading: false };
     connection.send(serviceFrames.leadership, notice);
-    if (this.asksForAwaited) connection.send(serviceFrames.reportAwaited, {});
+    connection.send(serviceFrames.reportAwaited, {});
     for (const part of this.#history.parts(this.#history.last.index, itemsPerPart)) {
       connection.send(serviceFrames.feedItems, part);
     }

@@ -55,8 +55,6 @@ export class FeedClient {
   #redialTimer: NodeJS.Timeout | undefined;
   /** The highest position that a reader has waited for. */
   #highestAwaitedPosition = position(0);
-  /** Whether the connected replica has asked for reports of `#highestAwaitedPosition`. */
-  #shouldReportAwaitedPosition = false;
 
   constructor(options: FeedClientOptions) {
     const { orders, first, silenceMs } = options;
@@ -114,15 +112,13 @@ export class FeedClient {
   }
 
   #reportAwaitedPosition(): void {
-    if (this.#shouldReportAwaitedPosition)
-      this.#dialer?.send(serviceFrames.awaited, { position: this.#highestAwaitedPosition });
+    this.#dialer?.send(serviceFrames.awaited, { position: this.#highestAwaitedPosition });
   }
 
   #dial(): void {
     this.#dialer = new Dialer(this.#replica, {
       connected: (connection) => {
         connection.send(helloFrame, this.#options.hello);
-        this.#shouldReportAwaitedPosition = false;
         connection.send(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true });
       },
       frame: (kind, body) => this.#receive(kind, body),
@@ -138,7 +134,6 @@ export class FeedClient {
       case serviceFrames.change.kind:
         return this.#decoder.add({ kind: "change", change: serviceFrames.change.read(body) });
       case serviceFrames.reportAwaited.kind:
-        this.#shouldReportAwaitedPosition = true;
         return this.#reportAwaitedPosition();
       case serviceFrames.leadership.kind:
         this.gate = newerAccessNotice(this.gate, serviceFrames.leadership.read(body).gate);

@@ -36,7 +36,7 @@ class FakeFrontend {
       { host: "127.0.0.1", port },
       {
         connected: (connection) => {
-          const hello = { cluster, role, name: `${role}-1`, id: 0, incarnation: 1 };
+          const hello = { cluster, role, name: `${role}-1`, id: latestRules, incarnation: 1 };
           connection.send(helloFrame, hello);
           this.#connected.resolve();
         },
@@ -247,18 +247,16 @@ test("if its port is in use, a catalog fails to start and disconnects from its r
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
 
-test("a catalog tells a replica which log position its reads are waiting for, but only if the replica has asked to be told", async (t) => {
+test("a catalog tells a replica which log position its reads are waiting for, and repeats that to the next replica", async (t) => {
   const world = new World(t);
   await world.openFeeds(2);
-  world.feed(1).asksForAwaited = false;
   await world.start(1, longSilenceMs);
   const asking = world.connectFrontend();
   const next = world.history.last.position + 1;
   const first = asking.readAtLeast(next, lampQuery);
-  await asking.ask(lampQuery);
+  while (!world.feed(1).awaited.includes(next)) await asking.ask(lampQuery);
   world.buyLamp();
   await first;
-  assert.deepEqual(world.feed(1).awaited, []);
   await world.feed(1).close();
   const { awaited } = world.feed(2);
   while (awaited.length < 1) await asking.ask(lampQuery);

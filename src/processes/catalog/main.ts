@@ -9,6 +9,7 @@ import { DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { type ConnectionHandler, Listener } from "../../lib/net/listener.ts";
 import { residentBytes } from "../../lib/resident-bytes.ts";
+import { oldestServedRules } from "../../market/versions.ts";
 import type { CatalogConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { createRequester } from "../../protocol/reads/frame-batcher.ts";
@@ -94,7 +95,8 @@ function acceptFrontend(
         if (kind !== readRequests.kind)
           throw new DecodeError(`a front-end sent an unexpected frame of kind ${kind}`);
         const requests = readRequests.read(body);
-        if (Math.max(1, id) >= feed.gate.rules) answerReads(readHost, runQuery, requester, requests);
+        if (id >= Math.max(oldestServedRules, feed.gate.rules))
+          answerReads(readHost, runQuery, requester, requests);
         else refuseReads(requester, requests);
       },
       closed: () => {},

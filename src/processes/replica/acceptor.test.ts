@@ -3,6 +3,7 @@ import { Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
 import { Connection } from "../../lib/net/connection.ts";
+import { oldestServedRules } from "../../market/versions.ts";
 import { type Hello, helloFrame } from "../../protocol/hello.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../protocol/service.ts";
@@ -24,6 +25,7 @@ function createRecordingReplica() {
     leave: note("leave"),
     submit: note("submit"),
     read: note("read"),
+    reportOutdated: note("refuse"),
     serves: () => true,
     leases: { request: note("request"), acknowledge: note("acknowledge"), end: note("end") },
     pace: { endPause: note("hurry") },
@@ -45,7 +47,7 @@ function createRecordingReplica() {
  * Opens a connection to the acceptor and sends a hello frame with this role. The test then sends frames as lists of
  * bytes, and the resulting calls to the replica are recorded.
  */
-function connectAs(t: TestContext, role: Hello["role"]) {
+function connectAs(t: TestContext, role: Hello["role"], id = oldestServedRules) {
   const { replica, calls } = createRecordingReplica();
   const accept =
     (name: string): AcceptConnection =>
@@ -64,7 +66,7 @@ function connectAs(t: TestContext, role: Hello["role"]) {
   });
   t.after(() => acceptor.closed());
   const body = new ByteWriter(64);
-  helloFrame.write(body, { cluster, role, name: "x", id: 2, incarnation: 1 });
+  helloFrame.write(body, { cluster, role, name: "x", id, incarnation: 1 });
   acceptor.frame(helloFrame.kind, new ByteReader(body.finish()));
   const frame = ({ kind }: { readonly kind: number }, ...bytes: number[]): void =>
     acceptor.frame(kind, new ByteReader(new Uint8Array(bytes)));
@@ -83,6 +85,7 @@ test("a replica routes connections for replication and connections for copying i
 
 test("a replica accepts only writes, reads and cache lease messages from a front-end", (t) => {
   const { calls, frame, acceptor } = connectAs(t, "frontend");
+  frame(serviceFrames.knownRules, oldestServedRules);
   frame(serviceFrames.submissions);
   frame(readRequests);
   frame(serviceFrames.leaseRequest, 1, 0);
@@ -98,7 +101,7 @@ test("a replica rejects a catalog's messages if they are of the wrong type or ar
   const { calls, frame, acceptor } = connectAs(t, "catalog");
   assert.throws(() => frame(readRequests), DecodeError);
   assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);
-  frame(serviceFrames.follow);
+  frame(serviceFrames.follow, oldestServedRules, 1);
   assert.throws(() => frame(serviceFrames.follow), DecodeError);
   frame(serviceFrames.awaited, 9);
   acceptor.closed();
@@ -107,7 +110,17 @@ test("a replica rejects a catalog's messages if they are of the wrong type or ar
 
 test("a catalog that waits for an applied position does not end the replica's pause", (t) => {
   const { calls, frame } = connectAs(t, "catalog");
-  frame(serviceFrames.follow);
+  frame(serviceFrames.follow, oldestServedRules, 1);
   frame(serviceFrames.awaited, 5);
   assert.deepEqual(calls, ["follow"]);
+});
+
+test("a replica refuses a front-end or catalog that is older than the previous release, and acts on none of its frames", (t) => {
+  for (let rules = 0; rules < oldestServedRules; rules++) {
+    const frontend = connectAs(t, "frontend", rules);
+    for (const kind of [serviceFrames.submissions, readRequests, serviceFrames.wake]) frontend.frame(kind);
+    const catalog = connectAs(t, "catalog");
+    catalog.frame(serviceFrames.follow, ...(rules === 0 ? [] : [rules]));
+    assert.deepEqual([frontend.calls, catalog.calls], [["refuse"], ["refuse"]]);
+  }
 });

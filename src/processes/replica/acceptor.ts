@@ -1,6 +1,9 @@
 /**
  * Accepts connections to an order replica. The first frame, the hello, says whether the other side is a replica, a
  * front-end, a catalog, or a process that copies this replica's state.
+ *
+ * A front-end or catalog that does not know `oldestServedRules` is refused: it gets no answer to anything. Its
+ * connection stays open, because it would reconnect at once.
  */
 
 import { unreachable } from "../../lib/assert.ts";
@@ -8,6 +11,7 @@ import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { ConnectionHandler } from "../../lib/net/listener.ts";
 import { frontendId } from "../../lib/units.ts";
+import { oldestServedRules } from "../../market/versions.ts";
 import type { Hello } from "../../protocol/hello.ts";
 import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
 import { readRequests } from "../../protocol/reads/read-request.ts";
@@ -42,7 +46,7 @@ export function createAcceptor(connection: Connection, options: AcceptorOptions)
       case "frontend":
         return acceptFrontend(hello, connection, replica);
       case "catalog":
-        return acceptCatalog(connection, replica);
+        return acceptCatalog(hello, connection, replica);
       default:
         return unreachable(hello.role);
     }
@@ -50,8 +54,12 @@ export function createAcceptor(connection: Connection, options: AcceptorOptions)
 }
 
 function acceptFrontend(hello: Hello, connection: Connection, replica: Replica): ConnectionHandler {
+  if (hello.id < oldestServedRules) {
+    replica.reportOutdated(hello.name);
+    return { frame: () => {}, closed: () => {} };
+  }
   const link = new FrontendLink(hello.name, frontendId(hello.incarnation), connection);
-  link.knownRules = Math.max(1, hello.id);
+  link.knownRules = hello.id;
   replica.join(link);
   return {
     frame: (kind, body) => handleFrontendFrame(replica, link, kind, body),
@@ -85,14 +93,13 @@ function handleFrontendFrame(replica: Replica, link: FrontendLink, kind: number,
     case serviceFrames.awaited.kind:
       return replica.announceCommitOf(serviceFrames.awaited.read(body).position);
     case serviceFrames.knownRules.kind:
-      link.knownRules = serviceFrames.knownRules.read(body);
       return;
     default:
       throw new DecodeError(`a front-end sent an unexpected frame of kind ${kind}`);
   }
 }
 
-function acceptCatalog(connection: Connection, replica: Replica): ConnectionHandler {
+function acceptCatalog(hello: Hello, connection: Connection, replica: Replica): ConnectionHandler {
   const link = new CatalogLink(connection);
   let follows = false;
   return {
@@ -106,9 +113,10 @@ function acceptCatalog(connection: Connection, replica: Replica): ConnectionHand
         throw new DecodeError(`a catalog sent an unexpected frame of kind ${kind}`);
       if (follows) throw new DecodeError("a catalog subscribed to item updates twice on the same connection");
       follows = true;
-      const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);
+      const { knownRules = 1 } = serviceFrames.follow.read(body);
+      if (knownRules < oldestServedRules) return replica.reportOutdated(hello.name);
       link.knownRules = knownRules;
-      if (canReportAwaited === true) link.requestAwaitedPositions();
+      link.requestAwaitedPositions();
       replica.feed.follow(link);
     },
     closed: () => {

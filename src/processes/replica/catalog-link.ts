@@ -47,7 +47,7 @@ export interface ItemsSnapshot {
 export class CatalogLink {
   /** The newest version of the market's rules that this catalog supports, according to its own report. */
   knownRules = 1;
-  #awaitedPosition = Number.POSITIVE_INFINITY;
+  #awaitedPosition = 0;
   /** The position of the last change that was sent or queued. */
   #lastChangePosition = 0;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
@@ -63,10 +63,7 @@ export class CatalogLink {
     this.#connection = connection;
   }
 
-  /**
-   * The log position that the catalog's pending reads wait for. It is infinite for an older catalog that does not
-   * report this, so that such a catalog gets every change without delay.
-   */
+  /** The log position that the catalog's pending reads wait for. */
   get awaited(): number {
     return this.#awaitedPosition;
   }
@@ -82,7 +79,6 @@ export class CatalogLink {
    * read waits for are then sent without delay.
    */
   requestAwaitedPositions(): void {
-    this.#awaitedPosition = 0;
     this.#send(serviceFrames.reportAwaited, {});
   }
 

@@ -251,7 +251,6 @@ test("the leader batches changes for a catalog, but sends them immediately if a 
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { shop, feed, catalog, run } = createFeed(t, 3, true);
   const { connection, link } = catalog();
-  link.requestAwaitedPositions();
   feed.follow(link);
   const sent = () => connection.frames.filter(({ kind }) => kind === change.kind).length;
   run(0);

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { emptyMarket } from "../../app/schema.ts";
 import { frontendId, itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
 import { combinePendingEffects } from "../../market/core/write-set.ts";
-import { surrendersSince } from "../../market/versions.ts";
 import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
 import { claimLimits } from "../../protocol/lease.ts";
 import { serviceFrames } from "../../protocol/service.ts";
@@ -337,18 +336,15 @@ test("a leader that can grant cache leases again answers the waiting lease reque
   assert.deepEqual(granted, [[], [1], [], [2]]);
 });
 
-test("a new leader asks only those front-ends to surrender that it waits for, and that know the frame", () => {
+test("a new leader asks only those front-ends to surrender that it waits for", () => {
   const { leases, table, frontend } = createTable();
-  const [awaited, older, other] = [frontend("a", 1), frontend("b", 2), frontend("c", 3)];
-  awaited.link.knownRules = surrendersSince;
-  older.link.knownRules = surrendersSince - 1;
-  other.link.knownRules = surrendersSince;
+  const [awaited, other] = [frontend("a", 1), frontend("c", 3)];
   leases.awaited = [1, 2];
-  const asked = [awaited, older, other].map(({ link, connection }) => {
+  const asked = [awaited, other].map(({ link, connection }) => {
     table.requestSurrender(link, term(3));
     return connection.sent(serviceFrames.surrenderRequest);
   });
-  assert.deepEqual(asked, [[{ term: 3 }], [], []]);
+  assert.deepEqual(asked, [[{ term: 3 }], []]);
   table.surrendered(awaited.link, term(3));
   assert.deepEqual(leases.calls, ["1 surrenders to 3"]);
 });

@@ -17,7 +17,6 @@ import type { OutgoingFrame } from "../../lib/net/frame.ts";
 import { preEncodedFrame } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position, type Term } from "../../lib/units.ts";
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../market/items/claimed-items.ts";
-import { surrendersSince } from "../../market/versions.ts";
 import type {
   Acknowledgement,
   Claim,
@@ -52,7 +51,7 @@ const encodedInvalidation = preEncodedFrame(serviceFrames.invalidation);
 const encodedCoveredInvalidation = preEncodedFrame(serviceFrames.coveredInvalidation);
 
 /** The connection to a front-end. Sending on it closes it if the front-end has stopped reading. */
-type LeaseLink = Pick<FrontendLink, "name" | "id" | "knownRules" | "send" | "sendWithNext">;
+type LeaseLink = Pick<FrontendLink, "name" | "id" | "send" | "sendWithNext">;
 
 /** A cache invalidation that the front-end must acknowledge: its log index, and when it was sent. */
 interface SentInvalidation {
@@ -244,7 +243,7 @@ export class LeaseTable {
 
   /** Asks the front-end to give up a former leader's lease, if this replica leads in `term` and waits for that. */
   requestSurrender(link: LeaseLink, term: Term): void {
-    if (link.knownRules >= surrendersSince && this.#owner.leases.surrenders?.isAwaited(link.id))
+    if (this.#owner.leases.surrenders?.isAwaited(link.id))
       link.send(serviceFrames.surrenderRequest, { term });
   }
 

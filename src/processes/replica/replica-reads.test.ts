@@ -203,7 +203,7 @@ test("a replica that has no market yet refuses every read as unavailable", async
   }
 });
 
-test("an order search that times out before finding a match returns a cursor for continuing, if the front-end supports this", async () => {
+test("an order search that times out before finding a match returns a cursor for continuing", async () => {
   const host = largeMarket();
   const page: OrdersPage = { numbers: [], rows: new Uint8Array(), next: orderNumber(17) };
   const deadlines: number[] = [];
@@ -216,6 +216,4 @@ test("an order search that times out before finding a match returns a cursor for
   const answered = await readStalePage(busy, { ...query, withinMs: 70 });
   assert.deepEqual([answered.more, answered.next, decodeRows(answered, orderStateRow.read)], [true, 17, []]);
   assert.ok((deadlines[0] ?? 0) <= 70, "nobody waits for longer");
-  const refused = { kind: "failed", correlationId: 1, code: "unavailable" };
-  assert.deepEqual(await readWithFreshness(busy, { kind: "stale" }, query), refused);
 });

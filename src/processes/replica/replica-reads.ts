@@ -70,9 +70,8 @@ export function runQuery(
     case "orders": {
       const filter = buildOrderFilter(market, query);
       if (filter === undefined) return emptyPage;
-      const { withinMs } = query;
-      const deadlineMs = performance.now() + (withinMs ?? requestTimeouts.readDeadlineMs);
-      return store.orders(filter, deadlineMs).then((page) => encodeOrders(page, withinMs !== undefined));
+      const deadlineMs = performance.now() + (query.withinMs ?? requestTimeouts.readDeadlineMs);
+      return store.orders(filter, deadlineMs).then(encodeOrders);
     }
     case "changes": {
       const { after, customer, key, order, subjects, prices, limit, withinMs } = query;
@@ -115,19 +114,12 @@ export function runQuery(
   }
 }
 
-/**
- * Encodes a page of orders. An older front-end (`supportsNext` is false) cannot use the cursor `next`, and continues
- * after the page's last order instead. So for such a front-end, an empty but incomplete page fails as `unavailable`.
- */
-function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean): Page {
-  if (next !== undefined && !supportsNext && numbers.length === 0) {
-    throw new OperatingFailure("unavailable", "The order search timed out before it found a match.");
-  }
+function encodeOrders({ numbers, rows, next }: OrdersPage): Page {
   const page = new ByteWriter(rows.length + 8);
   page.varint(numbers.length);
   page.raw(rows);
   const more = next !== undefined;
-  return { rows: page.finish(), more, ...(more && supportsNext && { next }) };
+  return { rows: page.finish(), more, ...(more && { next }) };
 }
 
 const findItemByName = (market: Market, name: string): Item | undefined =>

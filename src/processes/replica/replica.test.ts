@@ -626,14 +626,12 @@ test("a follower delays entries to apply them in bulk, but applies them at once 
   assert.equal(await settle(), 0);
 });
 
-test("a follower applies log entries without delay whenever a catalog may be waiting for them", async (t) => {
+test("a follower applies log entries without delay while a catalog is waiting for them", async (t) => {
   const { leader, follower, order } = await startLeaderAndFollower(t);
   const catalog = new CatalogLink(new FakeConnection());
   follower.replica.feed.follow(catalog);
-  t.mock.timers.tick(20);
-  assert.deepEqual([await order(), await order()], [0, 0]);
-  catalog.requestAwaitedPositions();
   catalog.waitFor(position(leader.replica.market.position + 2));
+  t.mock.timers.tick(20);
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
 

@@ -152,6 +152,7 @@ export class Replica {
   readonly #applier: Applier;
   readonly #readContext: ReplicaReadContext;
   readonly #frontendLinks = new Set<FrontendLink>();
+  readonly #outdatedProcesses = new Set<string>();
   readonly #rulesUpgrade: RulesUpgrade;
   readonly #tracer: EntryTracer | undefined;
   readonly #tickTimer: NodeJS.Timeout;
@@ -312,6 +313,14 @@ export class Replica {
    */
   serves(link: FrontendLink): boolean {
     return link.knownRules >= this.#lastAnnouncement.gate.rules;
+  }
+
+  /** Warns, once for each name, that a front-end or catalog was refused because of its version. */
+  reportOutdated(name: string): void {
+    if (this.#outdatedProcesses.has(name)) return;
+    this.#outdatedProcesses.add(name);
+    const message = `${name} is refused, because its version of Bazaar is too old to work with this one. Stop the whole market, and start it with this version.`;
+    this.#options.onEvent?.({ kind: "warning", message });
   }
 
   leave(link: FrontendLink): void {
@@ -713,6 +722,7 @@ export class Replica {
     this.#sendLeadershipNotice();
   }
 
+  /** An outdated replica cannot read rosters. Without them, it reaches the adoption of newer rules, and says why it stops. */
   #enableSurrendersIfAdopted(): void {
     if (this.#market.rules.version >= surrendersSince) this.#log.leases.surrenders?.enable();
   }

@@ -11,7 +11,7 @@ import { copyReplies, copyRequests } from "../copy.ts";
 import { helloFrame, readHello } from "../hello.ts";
 import { serviceFrames } from "../service.ts";
 import type { Freshness, Query, ReadRequest } from "./read-request.ts";
-import { downgradeToVersion1, readRequests } from "./read-request.ts";
+import { readRequests } from "./read-request.ts";
 
 interface Sample {
   readonly frame: Frame<unknown>;
@@ -94,12 +94,6 @@ const samples: readonly Sample[] = [
     singleReadRequest({ ...ordersQuery, withinMs: 70, limit: 5 }),
     17,
     "01020746010169010163010172010101c80105",
-  ),
-  sample(
-    readRequests,
-    singleReadRequest({ ...ordersQuery, withinMs: 70, limit: 5 }).map(downgradeToVersion1),
-    17,
-    "010204010169010163010172010101c80105",
   ),
   sample(
     readRequests,

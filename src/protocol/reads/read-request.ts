@@ -24,7 +24,6 @@ import { fulfillmentStates } from "../../market/changes/order-units.ts";
 import { periodBounds } from "../../market/revenue/revenue-report.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { hash } from "../../market/values/field-codecs.ts";
-import { minProtocolFor } from "../service.ts";
 
 /**
  * How recent the state that answers a read must be:
@@ -45,10 +44,7 @@ const [optionalText, optionalCount] = [optionalWithMarker(string), optionalWithM
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
-/**
- * Item filters that later versions added. `product` needs rules version 7. `isPublic`, which leaves out hidden items,
- * needs rules version 9. `searchSkus` needs rules version 12, and `searchWords` 14.
- */
+/** Optional item filters. `isPublic` leaves out hidden items. */
 const newerItemFilters = {
   product: optional(1, string),
   isPublic: optional(2, constant(true)),
@@ -72,9 +68,9 @@ const itemQueries = [
     50,
     newerItemFilters,
   ),
-  /** Looks up the item with this sku. Needs rules version 2. */
+  /** Looks up the item with this sku. */
   member("kind", "sku", 6, { sku: string }),
-  /** Finds all items that have one of these ids, names or skus. This query and `ranked-items` need rules version 4. */
+  /** Finds all items that have one of these ids, names or skus. */
   member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
   extendedMember(
     member("kind", "ranked-items", 12, {
@@ -105,25 +101,22 @@ const orderFilterFields = {
   before: optionalCount,
   limit: varint(),
 };
-/**
- * A query field that says how long the front-end waits for the reply. It needs protocol version 2, and also signals
- * that the front-end understands the reply's `next` cursor.
- */
+/** A query field that says how long the front-end waits for the reply. */
 const withinMs = varint();
-/** Filters orders by time, in Unix milliseconds, and by status. Needs rules version 4. */
+/** Filters orders by time, in Unix milliseconds, and by status. */
 const timeAndStatusFilter = record("conditions", {
   since: optionalCount,
   until: optionalCount,
   status: optionalWithMarker(choice(["filled", "cancelled"])),
 });
 
-/** Filters orders by search text and by shipping status. Needs rules version 9. */
+/** Filters orders by search text and by shipping status. */
 const searchFilter = record("a search", {
   q: optionalText,
   fulfillment: optionalWithMarker(list(choice(fulfillmentStates), 1)),
 });
 
-/** Selects the orders that took units of an item, directly or through a bundle. Needs rules version 10. */
+/** Selects the orders that took units of an item, directly or through a bundle. */
 const usedItemFilter = record("a used item", { item: string, shippingMissed: optional(1, constant(true)) });
 
 const originalOrdersQuery = member("kind", "orders", 4, orderFilterFields);
@@ -132,11 +125,11 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly time?: CodecValue<typeof timeAndStatusFilter>;
   readonly search?: CodecValue<typeof searchFilter>;
   readonly uses?: CodecValue<typeof usedItemFilter>;
-  /** Selects the orders with an open debt. Needs rules version 12. */
+  /** Selects the orders with an open debt. */
   readonly owed?: true;
-  /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. Needs rules version 13. */
+  /** With `reference`: selects only the orders whose current reference it is, or was until an erasure. */
   readonly isPayment?: true;
-  /** Selects the orders for which `isUnsettled` holds. Needs rules version 13. */
+  /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;
 };
 
@@ -176,7 +169,7 @@ const orderListEncodings = [
 const storeQueries = [
   member("kind", "order", 3, { number: varint() }),
   /**
-   * Reads the change feed after a log position. Needs rules version 4. The reply has a `next` cursor, unless the item
+   * Reads the change feed after a log position. The reply has a `next` cursor, unless the item
    * or order to filter by does not exist.
    */
   extendedMember(
@@ -188,8 +181,7 @@ const storeQueries = [
       withinMs,
     }),
     120,
-    // Optional filters: by a key such as a hold's id (needs rules version 8), and by order number (needs protocol
-    // version 4). For `subjects` and `prices` (need rules version 13), see `ChangesFilter`.
+    // Optional filters: by a key such as a hold's id, and by order number. For the others, see `ChangesFilter`.
     {
       key: optional(1, hash),
       order: optional(2, varint<OrderNumber>()),
@@ -197,20 +189,17 @@ const storeQueries = [
       prices: optional(8, choice(["include", "only"])),
     },
   ),
-  /**
-   * Computes a sales report; the reply has one row, a `revenueReport`. The query needs protocol version 4, and its
-   * option `withCash` needs rules version 9.
-   */
+  /** Computes a sales report; the reply has one row, a `revenueReport`. */
   extendedMember(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
     withCash: optional(1, constant(true)),
-    /** The option `withTaxes` needs rules version 10, and can be used only together with `withCash`. */
+    /** Can be used only together with `withCash`. */
     withTaxes: optional(2, constant(true)),
-    /** Adds taxable amounts to the taxes. It needs rules version 11. */
+    /** Adds taxable amounts to the taxes. */
     withTaxable: optional(4, constant(true)),
   }),
   /**
    * Finds the log position at which the request with this idempotency key was answered. The reply has that position as
-   * its only row, or no row. Needs protocol version 5.
+   * its only row, or no row.
    */
   member("kind", "answered-at", 16, { key: hash }),
 ] as const;
@@ -242,18 +231,3 @@ const readRequest = record("a read request", {
 export type ReadRequest = CodecValue<typeof readRequest>;
 
 export const readRequests = frame(17, listUntilEnd(readRequest));
-
-/** Whether a replica with this protocol version can decode the request, if necessary after `downgradeToVersion1`. */
-export function isSupportedByProtocol({ query }: ReadRequest, protocol: number): boolean {
-  if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= minProtocolFor.parts;
-  if (query.kind === "waiting-list-work") return protocol >= minProtocolFor.waitingListWork;
-  const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
-  return !isReport || protocol >= minProtocolFor.reports;
-}
-
-/** Converts a request for a replica that understands only version 1 of the protocol. */
-export function downgradeToVersion1(request: ReadRequest): ReadRequest {
-  if (request.query.kind !== "orders") return request;
-  const { withinMs: _, ...query } = request.query;
-  return { ...request, query };
-}

@@ -179,15 +179,11 @@ export const internalErrorAfterSubmit = problem(
 );
 export const stillStartingProblem = problem(
   "unavailable",
-  "The front-end is starting. Nothing happened; try again shortly.",
+  "The front-end is starting. This attempt changed nothing; try again shortly.",
 );
 export const tooManyListRequests = problem(
   "unavailable",
   "Too many list requests are in progress, and placing orders has priority. Try again shortly, with one request at a time.",
-);
-export const replicasTooOld = problem(
-  "unavailable",
-  "The market does not support this request yet, because some of its order replicas still run an older version of Bazaar. Try again when all are upgraded.",
 );
 export const readTimedOut = problem("unavailable", "No replica could answer in time. Try again shortly.");
 export const freshReadTimedOut = problem(

@@ -91,8 +91,6 @@ export interface ReplicaClient {
    * change for some seconds. The leader then notifies the front-end of the next change.
    */
   readonly isWorkIdle: boolean;
-  /** Whether all connected replicas (`reached`) support this protocol version. */
-  understand(protocol: number): boolean;
   /**
    * Calls `then` once the market's rules version is known. It also stops waiting and calls `then` once orders are being
    * refused for lack of a leader.

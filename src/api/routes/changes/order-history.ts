@@ -8,17 +8,11 @@ import type { Renderer } from "../../../market/changes/renderer.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
-import { minProtocolFor } from "../../../protocol/service.ts";
 import { type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { tryDecode } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
-import {
-  addPositionHeader,
-  rejectRequest,
-  respondData,
-  respondProblem,
-} from "../../http/request/http-context.ts";
-import { orderNotFound, problem, replicasTooOld } from "../../http/request/problem.ts";
+import { addPositionHeader, respondData, respondProblem } from "../../http/request/http-context.ts";
+import { orderNotFound, problem } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 
 /** The kinds of change that the history shows. Side effects, such as an ended hold or a waiting-list offer, are left out. */
@@ -36,7 +30,6 @@ const historyUnavailableProblem = problem(
 );
 
 export function readOrderHistory({ context, http, parameter: order }: Call<OrderNumber>): void {
-  if (!context.replicas.understand(minProtocolFor.reports)) return rejectRequest(http, replicasTooOld);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = requestTimeouts.readDeadlineMs;

@@ -2,10 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   setUpSharedWorld,
-  startWorldForTest,
   statusAndReason,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { minProtocolFor } from "../../../protocol/service.ts";
 
 const world = setUpSharedWorld();
 
@@ -96,18 +94,5 @@ test("a sales report covers at most 1,096 days, or 92 days if hourly, and a long
     const answer = await world.get(`/reports/sales?${query}`);
     assert.deepEqual(statusAndReason(answer), [400, "malformed"], query);
     assert.match(answer.body.error?.message ?? "", message);
-  }
-});
-
-test("sales reports and order histories get 503 while a replica runs an older version that cannot answer them", async (t) => {
-  const older = await startWorldForTest(t, {
-    prepare(replica) {
-      replica.protocol = minProtocolFor.claims;
-    },
-  });
-  for (const path of ["/reports/sales", "/orders/0/history"]) {
-    const answer = await older.get(path);
-    assert.deepEqual(statusAndReason(answer), [503, "unavailable"]);
-    assert.match(answer.body.error?.message ?? "", /order replicas still run an older version/);
   }
 });

@@ -21,7 +21,6 @@ import {
   zeroTaxTotals,
 } from "../../../market/revenue/tax-totals.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
-import { minProtocolFor } from "../../../protocol/service.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 import { failReadWith, uncachedHeaders, withLinearizableFreshness } from "../../http/reads/read-services.ts";
@@ -31,7 +30,7 @@ import {
   respondData,
   respondProblem,
 } from "../../http/request/http-context.ts";
-import { problem, replicasTooOld, tooManyListRequests } from "../../http/request/problem.ts";
+import { problem, tooManyListRequests } from "../../http/request/problem.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
@@ -56,11 +55,10 @@ export class RevenueReports {
   #activeReportCount = 0;
 
   read(call: ReportCall): void {
-    const { context, http, query } = call;
+    const { http, query } = call;
     if (this.#activeReportCount >= concurrentReportsMax) return respondProblem(http, tooManyListRequests);
     const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return rejectRequest(http, bounds);
-    if (!context.replicas.understand(minProtocolFor.reports)) return rejectRequest(http, replicasTooOld);
     this.#activeReportCount++;
     return void answerReport(call, bounds)
       .catch(failureResponder(call, unpaidUnavailableProblem))

@@ -27,18 +27,12 @@ import type { Hello } from "../../../protocol/hello.ts";
 import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
 import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
-import {
-  downgradeToVersion1,
-  isSupportedByProtocol,
-  readRequests,
-} from "../../../protocol/reads/read-request.ts";
+import { readRequests } from "../../../protocol/reads/read-request.ts";
 import { requestTimeouts } from "../../../protocol/request-deadlines.ts";
 import type { CommandObservers } from "../../../protocol/request-events.ts";
 import type { AccessSettingsNotice } from "../../../protocol/service.ts";
 import {
   type LeadershipNotice,
-  latestProtocol,
-  minProtocolFor,
   newerAccessNotice,
   openAccessNotice,
   type ReadReply,
@@ -246,12 +240,6 @@ export class Replicas implements ReplicaClient {
     return notices.length > 0 && !notices.some(hasServedRules);
   }
 
-  understand(protocol: number): boolean {
-    return this.#replicaLinks.peers.every(
-      ({ notice }) => notice === undefined || (notice.protocol ?? 1) >= protocol,
-    );
-  }
-
   get gate(): AccessSettingsNotice {
     return this.#accessNotice;
   }
@@ -402,7 +390,7 @@ export class Replicas implements ReplicaClient {
         return;
       case serviceFrames.leadership.kind:
         replica.notice = serviceFrames.leadership.read(body);
-        this.#rulesReceived(replica, replica.notice);
+        this.#rulesReceived(replica.notice);
         this.#leadershipChanged(nowMs);
         this.#notifyRulesVersionWaiters();
         return;
@@ -453,7 +441,7 @@ export class Replicas implements ReplicaClient {
     if (this.#reads.hasOutgoing) this.#scheduleFlush();
   }
 
-  #rulesReceived({ link }: Replica, notice: LeadershipNotice): void {
+  #rulesReceived(notice: LeadershipNotice): void {
     const { rules, hasWork, gate, hasParts } = notice;
     this.#accessNotice = newerAccessNotice(this.#accessNotice, gate);
     if (isServingLeader(notice)) {
@@ -461,8 +449,6 @@ export class Replicas implements ReplicaClient {
       this.#hasBackgroundWork = hasWork === true;
       this.#hasBundlesOrLocations = hasParts === true;
     }
-    if (rules === undefined) return;
-    this.#replicaLinks.send(link, serviceFrames.knownRules, latestRules);
   }
 
   #linkClosed(replica: Replica, link: number): void {
@@ -524,8 +510,7 @@ export class Replicas implements ReplicaClient {
   #wakeReplicas(nowMs: number): void {
     this.#lastAwakeMs = nowMs;
     for (const { link, notice } of this.#replicaLinks.peers)
-      if ((notice?.protocol ?? 1) >= minProtocolFor.wake)
-        this.#replicaLinks.send(link, serviceFrames.wake, {});
+      if (notice !== undefined) this.#replicaLinks.send(link, serviceFrames.wake, {});
   }
 
   #tick(): void {
@@ -567,9 +552,8 @@ export class Replicas implements ReplicaClient {
   #claimSubmittedItems(nowMs: number): void {
     const items = this.#itemsToClaim;
     this.#itemsToClaim = [];
-    const link = this.#leader?.link ?? 0;
-    const protocol = this.#replicaLinks.peer(link)?.notice?.protocol ?? 1;
-    const isClaimed = protocol >= minProtocolFor.claims && this.#owner.leaseHolder.claim(nowMs, link, items);
+    const link = this.#leader?.link;
+    const isClaimed = link !== undefined && this.#owner.leaseHolder.claim(nowMs, link, items);
     this.#tracedSubmissions.recordClaim(isClaimed);
   }
 
@@ -578,7 +562,6 @@ export class Replicas implements ReplicaClient {
    * Otherwise followers, and the catalogs that follow them, would learn of it only with the next heartbeat.
    */
   #reportAwaitedPosition(leader: number, requests: readonly ReadRequest[]): void {
-    if ((this.#replicaLinks.peer(leader)?.notice?.protocol ?? 1) < minProtocolFor.awaited) return;
     const nowMs = this.#owner.now();
     const reported =
       nowMs - this.#lastAwaitedReport.reportedMs < frontendTimes.idleMs
@@ -600,25 +583,14 @@ export class Replicas implements ReplicaClient {
     const leader = this.#tracedSubmissions.size > 0 ? this.#replicaLinks.peer(link) : undefined;
     if (leader !== undefined)
       for (const mark of this.#tracedSubmissions.recordSending(submissions, link, leader.address.name))
-        if ((leader.notice?.protocol ?? 1) >= minProtocolFor.traced)
-          this.#replicaLinks.send(link, serviceFrames.traced, mark);
+        this.#replicaLinks.send(link, serviceFrames.traced, mark);
     return this.#replicaLinks.send(link, serviceFrames.submissions, submissions);
   };
 
   readonly #sendReadRequests = (link: number, requests: readonly ReadRequest[]): boolean => {
     if (this.#leader !== undefined && link !== this.#leader.link)
       this.#reportAwaitedPosition(this.#leader.link, requests);
-    const replica = this.#replicaLinks.peer(link);
-    if (replica === undefined) return this.#catalogLinks.send(link, readRequests, requests);
-    const protocol = replica.notice?.protocol ?? 1;
-    // Leave out queries that this replica's protocol version does not support, because they would make it disconnect.
-    // Such reads time out. This happens if an older replica has connected since the read began.
-    const supported =
-      protocol < latestProtocol
-        ? requests.filter((request) => isSupportedByProtocol(request, protocol))
-        : requests;
-    const compatible =
-      protocol < minProtocolFor.readDeadlines ? supported.map(downgradeToVersion1) : supported;
-    return this.#replicaLinks.send(link, readRequests, compatible);
+    const links = this.#replicaLinks.peer(link) === undefined ? this.#catalogLinks : this.#replicaLinks;
+    return links.send(link, readRequests, requests);
   };
 }

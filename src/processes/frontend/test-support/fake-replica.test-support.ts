@@ -321,11 +321,7 @@ export class FakeReplica {
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
   #notice = { term: 0, leader: undefined as number | undefined, leading: false };
-  /**
-   * The protocol version that this replica reports to front-ends from now on, in its messages about who the leader is.
-   */
-  protocol: number = latestProtocol;
-  /** If true, those messages also say that the market has bundles or locations. */
+  /** If true, its messages about who the leader is also say that the market has bundles or locations. */
   hasParts = false;
   /** If true, the replica accepts submissions and queries but never answers. */
   silent = false;
@@ -374,7 +370,6 @@ export class FakeReplica {
           } else if (kind === readRequests.kind) {
             this.#handleReads(connection, readRequests.read(body));
           } else if (
-            kind !== serviceFrames.knownRules.kind &&
             kind !== serviceFrames.wake.kind &&
             kind !== serviceFrames.awaited.kind &&
             !this.silent
@@ -425,7 +420,7 @@ export class FakeReplica {
       leader: leader as ReplicaId | undefined,
       leading,
       rules,
-      protocol: this.protocol,
+      protocol: latestProtocol,
       ...(this.market.webhooks.length > 0 && { hasWork: true }),
       ...((gate.changed > 0 || hasParts) && {
         hasWork: this.market.webhooks.length > 0,

@@ -9,8 +9,7 @@ import { listWorkQuery } from "../../../../features/waiting-lists/list-work.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
 import { shopFor } from "../../../../processes/frontend/test-support/shop.test-support.ts";
 import { encodeRows } from "../../../../protocol/reads/pages.ts";
-import { isSupportedByProtocol, type Query } from "../../../../protocol/reads/read-request.ts";
-import { latestProtocol, minProtocolFor } from "../../../../protocol/service.ts";
+import type { Query } from "../../../../protocol/reads/read-request.ts";
 import { addWaitingListCosts } from "./batch-work.ts";
 
 const partWork = 250;
@@ -36,16 +35,14 @@ function shopWithLists(lists: readonly number[]) {
   return shop;
 }
 
-/** Estimates a batch with one order for each of `boxes`, against a leader of this protocol version. */
-async function estimate(shop: ReturnType<typeof openShop>, boxes: readonly number[], protocol: number) {
+/** Estimates a batch with one order for each of `boxes`. */
+async function estimate(shop: ReturnType<typeof openShop>, boxes: readonly number[]) {
   const orders = new EncodedOrders();
   for (const box of boxes) orders.add(order(requestIdInSession(0), "buy", named(`box-${box}`, 1)));
   const asked: string[] = [];
   const replicas = {
     hasParts: true,
-    understand: (needed: number) => protocol >= needed,
     ask(query: Query, _freshness: never, _to: never, _deadlineMs: never, answer: (found: object) => void) {
-      assert.ok(isSupportedByProtocol({ query } as never, protocol));
       asked.push(query.kind);
       const { run, row } = schema.queries.find(({ name }) => name === query.kind) ?? assert.fail();
       answer({ kind: "rows", ...encodeRows(run(shop.market, query), row.write) });
@@ -63,7 +60,7 @@ test("no part of a batch searches many waiting lists, wherever its costly orders
     const lists = [0, integerBetween(random, 1, 60), integerBetween(random, 400, 600)];
     const cheapOrders = new Array(integerBetween(random, 0, 200)).fill(0);
     const boxes = [...cheapOrders, ...Array.from({ length: 300 }, () => integerBetween(random, 0, 2))];
-    const { orders, batch } = await estimate(shopWithLists(lists), boxes, latestProtocol);
+    const { orders, batch } = await estimate(shopWithLists(lists), boxes);
     assert.partialDeepStrictEqual(batch, { work: 5 * boxes.length, unfinishedWork: orders.work });
     for (let from = 0; from < boxes.length; ) {
       const { to } = orders.partFrom(from, partWork);
@@ -74,12 +71,9 @@ test("no part of a batch searches many waiting lists, wherever its costly orders
   }
 });
 
-test("an older leader is not asked about waiting lists, and one with few lists only once", async () => {
-  const boxes = new Array(500).fill(0);
-  const questions = async (lists: number, protocol: number) =>
-    (await estimate(shopWithLists([lists]), boxes, protocol)).asked;
-  assert.deepEqual(await questions(100, minProtocolFor.waitingListWork - 1), []);
-  assert.deepEqual(await questions(19, latestProtocol), ["waiting-list-work"]);
+test("a leader with few waiting lists is asked about them only once", async () => {
+  const { asked } = await estimate(shopWithLists([19]), new Array(500).fill(0));
+  assert.deepEqual(asked, ["waiting-list-work"]);
 });
 
 test("a front-end asks what waiting lists add to a batch, in a market with bundles", async (t) => {

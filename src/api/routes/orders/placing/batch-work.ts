@@ -9,7 +9,6 @@
 import type { EncodedOrders } from "../../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../../lib/codec.ts";
 import type { Query } from "../../../../protocol/reads/read-request.ts";
-import { minProtocolFor } from "../../../../protocol/service.ts";
 import { tryReadRows } from "../../../http/reads/decoding.ts";
 import { type HttpContext, recordWait, sentIdempotencyKey } from "../../../http/request/http-context.ts";
 import { batchLimits } from "../../../http/request/limits.ts";
@@ -73,7 +72,7 @@ export async function addWaitingListCosts(
   batch: AdmittedBatch,
 ): Promise<void> {
   const { replicas, batchWindow } = context;
-  if (!replicas.hasParts || !replicas.understand(minProtocolFor.waitingListWork)) return;
+  if (!replicas.hasParts) return;
   for (let place = 0; place < orders.count; ) {
     const { to } = orders.partFrom(place, batchWindow.partWork);
     const query = { kind: "waiting-list-work", orders: orders.bodies(place, to) } as const;
