@@ -1,7 +1,6 @@
 /** Single histories in which wrong advice would cost money. The teapot costs 6,400, and the vase 8,400. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { paidAmountsSince } from "../../src/market/versions.ts";
 import { adviceFor, balanceSentence, unpaidOf } from "../../src/ui/office/money-needs.ts";
 import {
   planRemedy,
@@ -13,8 +12,8 @@ import type { SendRequest } from "../../src/ui/office/office.ts";
 import { money, ObedientStaff } from "./obedient-staff.ts";
 import { openShop, TruePurchase, type Way } from "./true-books.ts";
 
-async function teapotOrder(t: TestContext, way: Way, rules?: number) {
-  const shop = await openShop(t, rules ? { rules } : {});
+async function teapotOrder(t: TestContext, way: Way) {
+  const shop = await openShop(t);
   const truth = await new TruePurchase(shop).buy("teapot", way);
   const staff = new ObedientStaff(truth, () => truth.payOut());
   /** The sentence, followed by the buttons in brackets. */
@@ -188,18 +187,6 @@ test("a transfer with an unknown end is left to the program, unless its customer
   assert.match(await told(), /no program can finish it.*\[Settle by hand\]$/);
 });
 
-test("older rules record a whole charge, and refuse a smaller payment", async (t) => {
-  const whole = await teapotOrder(t, "unpaid", paidAmountsSince - 1);
-  await whole.staff.followAdvice({ pays: "cash" });
-  await whole.assertEven();
-  const { truth, staff, told } = await teapotOrder(t, "unpaid", paidAmountsSince - 1);
-  await truth.refund(1_000);
-  await assert.rejects(staff.followAdvice({ pays: "cash" }), ({ details }) =>
-    /does not support/.test(details.message),
-  );
-  assert.match(await told(), /^The buyer owes €5400\./);
-});
-
 test("one payment for two orders is completed after a failure, although a program has reported in between", async (t) => {
   const { truth, staff, assertEven } = await teapotOrder(t, "unpaid");
   await truth.exchange("vase", "unpaid");
@@ -363,12 +350,4 @@ test("staff are not told to refund what is missing of nothing", () => {
   const sentence = balanceSentence({ balance: { owedBy: "unknown", providerRefundsMinor: 0 } }, money);
   assert.match(sentence, /^Your provider should have refunded nothing\./);
   assert.doesNotMatch(sentence, /missing/);
-});
-
-test("an amount that older rules cannot record is refused with the advice to upgrade", async (t) => {
-  const { staff } = await teapotOrder(t, "unpaid", paidAmountsSince - 1);
-  await assert.rejects(
-    staff.press({ kind: "record-payment", paid: "elsewhere", amountMinor: 1 }),
-    /being upgraded, try again once that is finished/,
-  );
 });

@@ -228,19 +228,6 @@ test("after a restore, refunds from before its moment are compared again, but no
   assert.deepEqual([early.transfers(), late.transfers(), errors], [[], [10], [undefined]]);
 });
 
-test("under rules that cannot record outcomes the program pays, and it records once they can", async (t) => {
-  const { buy, start, upgrade, errors } = await openShop(t, { rules: 12 });
-  const [{ refund, shows }, step] = [await buy(), start()];
-  await refund(10);
-  await step();
-  await shows([10], "unconfirmed");
-  await upgrade();
-  await refund(5);
-  await step();
-  await shows([10, 5]);
-  assert.deepEqual(errors, []);
-});
-
 test("the adapter counts only the payments that Stripe knows for the purchase", async (t) => {
   const { buy, start, market, charge, exchange, refund, order } = await openShop(t);
   const stranger = charge(500, { differenceOf: "pi_other" });

@@ -23,7 +23,6 @@ import {
   checkSingleLineOrder,
   describeLines,
   estimateAllocationWork,
-  minRulesForLines,
   orderBody,
   orderRules,
   placeCommandCode,
@@ -47,7 +46,7 @@ import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.t
 const placeCommand = command({
   kind: "place",
   code: placeCommandCode,
-  since: (request) => minRulesForLines(request, 1),
+  since: 1,
   from: "client",
   body: orderBody,
   problem: (request) =>

@@ -12,7 +12,7 @@ import { allocateNext } from "../../market/money/order-amounts.ts";
 import { defineRuleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasBundlesOrLocations } from "../../market/stock/locations.ts";
-import { adjustments, minRulesForAdjustments } from "../../market/tables/order-details.ts";
+import { adjustments } from "../../market/tables/order-details.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
@@ -23,8 +23,6 @@ import {
   batchKeysSince,
   connectorsSince,
   integritySince,
-  salesSince,
-  stockSince,
 } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
@@ -60,16 +58,6 @@ export const linesBody = {
   metadata: optional(64, metadata),
 };
 export type LinesRequest = RecordOf<typeof linesBody>;
-
-/** Returns the lowest rules version that supports all fields of the request, and at least `base`. */
-export function minRulesForLines(
-  request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
-  base: number,
-): number {
-  if ((request.metadata ?? request.adjustments) !== undefined)
-    return minRulesForAdjustments(request.adjustments);
-  return request.admission !== undefined ? salesSince : request.sourcing === undefined ? base : stockSince;
-}
 
 export const placeCommandCode = 1;
 export const orderBody = { side: orderFields.side, ...linesBody, adjustments: optional(512, adjustments) };

@@ -14,7 +14,6 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { existingItemId, lineIndex, personalText, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
-import { allocationsSince, correctionsSince, integritySince } from "../versions.ts";
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax, usesPerItem } = requestLimits;
 
@@ -64,12 +63,6 @@ export const adjustments = list(
   adjustmentsPerOrder,
   "a number of adjustments",
 );
-
-/** Returns the lowest rules version that supports all fields of these adjustments. */
-export function minRulesForAdjustments(all: readonly Adjustment[] = []): number {
-  if (all.some(({ taxableMinor }) => taxableMinor !== undefined)) return allocationsSince;
-  return all.some(({ of }) => of) ? correctionsSince : integritySince;
-}
 
 const shippingLine = record("a line that ships", {
   line: lineIndex,

@@ -95,7 +95,7 @@ export async function readViews(
     market.wallClock = at;
     market.submit(commands.map(encodeCommand));
   }
-  const world = await startWorld({ rules: market.rules.version });
+  const world = await startWorld({ replayedRules: market.rules.version });
   try {
     // Only reads reach the replayed market, because the front-end's own commands would move its position.
     // Answers are kept, so that the retry of a read that missed its deadline is quick.
