@@ -185,7 +185,8 @@ export class Market {
     const limited =
       openFilesMax === undefined ? [] : ["sh", "-c", `ulimit -n ${openFilesMax} && exec "$0" "$@"`];
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
-    const openForTests = options.definition && { BAZAAR_MIN_ACCESS: "open" };
+    const isOwnMarket = options.definition !== undefined && !words.includes("--protocol");
+    const openForTests = isOwnMarket && { BAZAAR_MIN_ACCESS: "open" };
     const child = spawn(command, rest, {
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...environmentWithoutBazaarSettings(), ...openForTests, ...environment },

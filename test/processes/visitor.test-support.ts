@@ -20,7 +20,7 @@ export class ShopCommand {
   readonly #exited: Promise<CommandResult>;
 
   constructor(t: TestContext, { url }: Market, ...words: readonly string[]) {
-    const endless = ["--seconds", "3600", "--json"];
+    const endless = ["--seconds", "3600", "--json", "--real-shop"];
     this.#child = spawn(process.execPath, [bazaarScriptPath, "shop", "--url", url, ...endless, ...words]);
     this.#output = collectOutput(this.#child);
     this.#exited = waitForExit(this.#child);

@@ -42,7 +42,8 @@ test("`bazaar sale` can create, show, pause, resume, end and list a sale", async
     /^sale laces\/2 is open: .*\nitems +Laces\n[\s\S]*for 30 s each[\s\S]*seed hash +[0-9a-f]{64}\n/,
   );
   assert.match(await runSaleCommand("show", "laces/2"), /^units +5 available, 0 held$/m);
-  assert.match((await market().run("doctor")).stdout, /^notice +sales: The sale "laces\/2" may admit more/m);
+  // The sale has a shop's default limit per buyer, so `doctor` finds nothing wrong with it.
+  assert.match((await market().run("doctor")).stdout, /^ok +.*\bsales\b/m);
   assert.match(await runSaleCommand("pace", "laces/2", "--pacing", "total"), /^pacing +by the total stock$/m);
   assert.match(await runSaleCommand("pause", "laces/2"), /^sale laces\/2 is paused/);
   assert.equal(JSON.parse(await runSaleCommand("resume", "laces/2", "--json")).status, "open");
