@@ -14,7 +14,7 @@ export const engineMutants: MutantTable = {
   "released-before-leases-end": {
     rule: "an entry is released when no former lease can be alive",
     file: "replication/external/engine-leader.ts",
-    from: "const isWaiting = now < this.#formerLeasesExpireAt;",
+    from: "const isWaiting = now < this.#roster.formerLeasesEndAt;",
     to: "const isWaiting = false;",
   },
   "released-without-acknowledgement": {

@@ -15,6 +15,7 @@ import type { LoadedState } from "../../storage/store/port.ts";
 import type { AcceptConnection } from "./acceptor.ts";
 import { fromEmbeddedLogEvent, fromEngineLogEvent } from "./events.ts";
 import { logDirectory } from "./format-replica.ts";
+import { PeerWatch } from "./peer-watch.ts";
 
 export interface OpenedLog {
   readonly log: OperatedLog;
@@ -25,8 +26,13 @@ export interface OpenedLog {
   changeMembers(change: MemberChange): MemberChangeRefusal | undefined;
   /** Postpones leadership transfers for `forMs`, so that this replica keeps leading. See `RunningProcess.leadOn`. */
   leadOn(forMs: number): boolean;
-  /** See `RunningProcess.handOver`. A log in etcd or PostgreSQL gives up its leadership when it is closed. */
-  handOver?(): Promise<void>;
+  /** See `RunningProcess.handOver`. */
+  handOver(): Promise<void>;
+  /**
+   * The first step of every stop. A leader on etcd or PostgreSQL hands over even if its whole host stops, because other
+   * hosts go on. It must do so while its front-ends are still connected.
+   */
+  beginStop?(): Promise<void>;
   /**
    * Checks that etcd or PostgreSQL still has the last entry of a state copied from a peer. Await this before using that
    * state; see `EngineLog.confirmEntryExists`.
@@ -118,6 +124,9 @@ async function openEngineLog(
     fitness: () => host.fitness ?? "fit",
     onWentBack,
   });
+  const { cluster, name, id } = config;
+  const hello = { cluster, role: "copier", name, id, incarnation: log.incarnation } as const;
+  const peerWatch = new PeerWatch(hello, config.orders, log);
   return {
     log,
     acceptPeer: () => {
@@ -125,7 +134,12 @@ async function openEngineLog(
         "the connecting replica uses the embedded log, but this replica keeps its log in etcd or PostgreSQL; all replicas must use the same --log setting",
       );
     },
-    setReplicas: (replicas) => log.setMembers(idsOf(replicas)),
+    setReplicas: (replicas) => {
+      log.setMembers(idsOf(replicas));
+      peerWatch.setReplicas(replicas);
+    },
+    handOver: () => log.handOver(),
+    beginStop: () => log.handOver().finally(() => peerWatch.close()),
     // With etcd or PostgreSQL there is nothing to change: a replica is a member as soon as the others know its address.
     // Only check that this replica leads.
     changeMembers: () => (log.leadership.leading ? undefined : "not-leading"),

@@ -4,14 +4,15 @@
  * replicas to apply them.
  *
  * An entry is released when the engine has stored it and no cache can serve stale data. That requires that every holder
- * of a live lease has acknowledged the entry, and that the leases granted by former leaders have expired.
+ * of a live lease has acknowledged the entry, and that former leaders' leases have expired or were surrendered.
  */
 import { assert } from "../../lib/assert.ts";
-import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
-import { leaseTimes } from "../raft/lease-times.ts";
+import { type FrontendId, type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import { within } from "../../lib/waiting.ts";
 import { LeaseBook } from "./lease-book.ts";
 import type { Chunk, LogRecord } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
+import type { RecordRoster } from "./record-roster.ts";
 import type { RecordWriter } from "./record-writer.ts";
 import type { TrimPoint } from "./trim-point.ts";
 
@@ -32,7 +33,11 @@ export class EngineLeader {
   readonly inheritedIndex: LogIndex;
   readonly #owner: EngineLeaderOwner;
   readonly #leases = new LeaseBook();
-  readonly #formerLeasesExpireAt: number;
+  readonly #roster: RecordRoster;
+  /** Set while a front-end waits to be put on the roster. Resolves when the next write has ended. */
+  #enrollment: PromiseWithResolvers<void> | undefined;
+  /** Resolves when this leader has ended, and no front-end holds one of its leases. */
+  readonly #leasesReturned = Promise.withResolvers<void>();
   readonly #heartbeatTimer: NodeJS.Timeout;
   #leaseExpiryTimer: NodeJS.Timeout | undefined;
   /**
@@ -55,18 +60,17 @@ export class EngineLeader {
 
   /**
    * `record` is the log's control record, which this replica has just written to etcd or PostgreSQL to become leader.
-   * `sentAt` is when it sent that write. `leasesEnded` says that all leases of former leaders have expired.
+   * `sentAt` is when it sent that write.
    */
-  constructor(host: EngineLeaderOwner, record: LogRecord, sentAt: number, leasesEnded: boolean) {
-    this.#owner = host;
+  constructor(owner: EngineLeaderOwner, record: LogRecord, sentAt: number, roster: RecordRoster) {
+    this.#owner = owner;
+    this.#roster = roster;
     this.term = record.term;
     this.inheritedIndex = record.last;
     this.#lastIndex = record.last;
     this.#durableIndex = record.last;
     this.#releasedIndex = record.released;
     this.#lastConfirmedWriteSentAt = sentAt;
-    const waitMs = leasesEnded ? 0 : engineTimes.leaseMs * leaseTimes.driftMargin;
-    this.#formerLeasesExpireAt = performance.now() + waitMs;
     this.#heartbeatTimer = setInterval(() => this.#tick(), engineTimes.heartbeatMs / 2);
     this.#releaseEntries();
   }
@@ -88,13 +92,34 @@ export class EngineLeader {
     return this.#lastIndex;
   }
 
-  grantLease(holder: number, fresh: boolean): number | undefined {
-    const now = performance.now();
+  /** Resolves when the front-ends that have asked for a lease so far are on the roster, or this leader has ended. */
+  get enrolled(): Promise<void> | undefined {
+    return this.#enrollment?.promise;
+  }
+
+  grantLease(holder: number, fresh: boolean, frontend: FrontendId): number | undefined {
+    if (this.#ended) return undefined;
+    if (!this.#roster.enroll(frontend)) {
+      this.#enrollment ??= Promise.withResolvers();
+      this.#scheduleWrite();
+      return undefined;
+    }
     // Grant no lease until this leader has committed all entries of former leaders. Otherwise the lease holder could
     // cache a state that lacks an entry which a former leader had already committed.
-    if (this.#ended || this.#releasedIndex < this.inheritedIndex) return undefined;
+    if (this.#releasedIndex < this.inheritedIndex) return undefined;
+    const now = performance.now();
     const remainingMs = this.#lastConfirmedWriteSentAt + engineTimes.leaseMs - now;
-    return this.#leases.grant(holder, fresh, remainingMs, now, this.#lastIndex) ? remainingMs : undefined;
+    const isGranted = this.#leases.grant(holder, fresh, frontend, remainingMs, now, this.#lastIndex);
+    return isGranted ? remainingMs : undefined;
+  }
+
+  awaitsSurrender(frontend: FrontendId): boolean {
+    return this.#roster.isAwaited(frontend);
+  }
+
+  recordSurrender(frontend: FrontendId, term: Term): void {
+    this.#roster.recordSurrender(frontend, term);
+    this.#releaseEntries();
   }
 
   acknowledge(holder: number, through: LogIndex): void {
@@ -105,6 +130,7 @@ export class EngineLeader {
   endLease(holder: number): void {
     this.#leases.end(holder);
     this.#releaseEntries();
+    this.#checkLeasesReturned();
   }
 
   /**
@@ -124,24 +150,33 @@ export class EngineLeader {
     clearInterval(this.#heartbeatTimer);
     clearTimeout(this.#leaseExpiryTimer);
     clearTimeout(this.#commitIndexWriteTimer);
+    this.#enrollment?.resolve();
+    this.#checkLeasesReturned();
+  }
+
+  #checkLeasesReturned(): void {
+    if (this.#ended && this.#leases.holders(performance.now()).length === 0) this.#leasesReturned.resolve();
   }
 
   /**
-   * Steps down, and marks the log as leaderless so that another replica may take over immediately. Leases that this
-   * leader granted may still be valid.
+   * Steps down, and marks the log as leaderless so that another replica may take over immediately. The caller recalls
+   * the leases. The record's roster names the front-ends that have not given theirs back in time.
    */
-  async resign(): Promise<void> {
+  async resign(successor: ReplicaId | undefined): Promise<void> {
     if (this.#ended) return;
     this.end();
-    while (this.#writeInProgress !== undefined) await this.#writeInProgress;
-    if (!this.#ownsNewestRecord) return;
-    const now = performance.now();
-    const leasesEnded = now >= this.#formerLeasesExpireAt && this.#leases.nextExpiry(now) === undefined;
-    await this.#owner.writer.write(
-      this.#buildNextRecord({ leader: undefined, leasesEnded }),
-      undefined,
-      () => true,
-    );
+    const limit = performance.now() + engineTimes.handOverMs;
+    const isLate = (): boolean => performance.now() > limit;
+    await Promise.all([this.#writeInProgress, within(engineTimes.recallMs, this.#leasesReturned.promise)]);
+    const { writer } = this.#owner;
+    // A write that this leader has given up may still take effect, and defeat the first attempt.
+    while (writer.newest.term === this.term) {
+      const before = writer.newest;
+      const roster = this.#roster.withFormerHolders(this.#leases.holders(performance.now()));
+      const changes = { leader: undefined, successor, roster, leasesEnded: roster.length === 0 };
+      const isWritten = await writer.write(this.#buildNextRecord(changes, before.last), undefined, isLate);
+      if (isWritten || writer.newest === before) return;
+    }
   }
 
   /**
@@ -167,8 +202,8 @@ export class EngineLeader {
     setImmediate(() => {
       this.#isWriteScheduled = false;
       if (this.#writeInProgress !== undefined || this.#ended) return;
-      if (this.#unwrittenPayloads.length > 0 || this.unconfirmedMs >= engineTimes.heartbeatMs)
-        this.#writeNext();
+      const hasNews = this.#unwrittenPayloads.length > 0 || this.#enrollment !== undefined;
+      if (hasNews || this.unconfirmedMs >= engineTimes.heartbeatMs) this.#writeNext();
       else if (this.#releasedIndex > this.#owner.writer.newest.released)
         this.#commitIndexWriteTimer ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
     });
@@ -201,14 +236,18 @@ export class EngineLeader {
     const sentAt = performance.now();
     const size = chunk?.payloads.reduce((sum, { length }) => sum + length, 0) ?? 0;
     const last = logIndex(this.#durableIndex + (chunk?.payloads.length ?? 0));
-    const record = this.#buildNextRecord(changes, last, size);
+    const record = this.#buildNextRecord({ ...changes, roster: this.#roster.startRound() }, last, size);
+    const enrollment = this.#enrollment;
+    this.#enrollment = undefined;
     const writing = this.#ownsNewestRecord
       ? writer.write(record, chunk, () => this.#shouldGiveUpWrite())
       : Promise.resolve(false);
     this.#writeInProgress = writing;
     const done = await writing;
     this.#writeInProgress = undefined;
+    enrollment?.resolve();
     if (done) {
+      this.#roster.confirmRound();
       this.#lastConfirmedWriteSentAt = sentAt;
       this.#durableIndex = last;
       this.#releaseEntries();
@@ -228,7 +267,7 @@ export class EngineLeader {
    * Builds the next version of the log's control record. It copies the newest version, updates the last index, the
    * commit index and the byte count, and then applies `changes`.
    */
-  #buildNextRecord(changes: Partial<LogRecord>, last = this.#durableIndex, size = 0): LogRecord {
+  #buildNextRecord(changes: Partial<LogRecord>, last: LogIndex, size = 0): LogRecord {
     const before = this.#owner.writer.newest;
     return {
       ...before,
@@ -247,7 +286,7 @@ export class EngineLeader {
   #releaseEntries(): void {
     if (this.#ended) return;
     const now = performance.now();
-    const isWaiting = now < this.#formerLeasesExpireAt;
+    const isWaiting = now < this.#roster.formerLeasesEndAt;
     const limit = isWaiting ? this.#releasedIndex : this.#leases.acknowledgedThrough(this.#durableIndex, now);
     if (limit > this.#releasedIndex) {
       this.#releasedIndex = limit;
@@ -256,7 +295,7 @@ export class EngineLeader {
     }
     clearTimeout(this.#leaseExpiryTimer);
     if (this.#releasedIndex === this.#durableIndex) return;
-    const expiry = isWaiting ? this.#formerLeasesExpireAt : this.#leases.nextExpiry(now);
+    const expiry = isWaiting ? this.#roster.formerLeasesEndAt : this.#leases.nextExpiry(now);
     if (expiry !== undefined)
       this.#leaseExpiryTimer = setTimeout(() => this.#releaseEntries(), Math.max(1, expiry - now + 1));
   }

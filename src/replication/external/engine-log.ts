@@ -4,13 +4,15 @@
  * need.
  *
  * The replicas share one *control record* on the engine (`LogRecord` in engine.ts), which the leader replaces with
- * every write. A replica that sees no new record for a second takes over by writing a record with a higher term. It
- * uses only its own clock, and only to decide when to try. The engine decides which of two competing writes succeeds.
+ * every write. A replica takes over by writing a record with a higher term. It tries that when the leader has resigned,
+ * when its connection to the leader closes, or when it has seen no new record for a second. The engine decides which of
+ * two competing writes succeeds.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { Random } from "../../lib/random.ts";
 import { type LogIndex, logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
+import { within } from "../../lib/waiting.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
 import { PendingAppends } from "../log/pending-appends.ts";
@@ -18,8 +20,10 @@ import type { CommittedEntry, EntryId, Leadership, Leases, LogEntry } from "../l
 import { EngineLeader } from "./engine-leader.ts";
 import { EngineReader } from "./engine-reader.ts";
 import { type ObservedEngine, observeEngine } from "./observed-engine.ts";
+import { PeerHints } from "./peer-hints.ts";
 import { type Engine, type LogRecord, progressKeyPrefix } from "./port/engine.ts";
 import { engineLimits, engineTimes } from "./port/engine-times.ts";
+import { RecordRoster } from "./record-roster.ts";
 import { RecordWriter } from "./record-writer.ts";
 import { findTrimPoint, measureUnarchivedRatio } from "./trim-point.ts";
 import { isOtherMarketsLog, verifyLogHistory } from "./verify-log-history.ts";
@@ -83,7 +87,13 @@ export class EngineLog implements OperatedLog {
   readonly #reader: EngineReader;
   readonly #tickTimer: NodeJS.Timeout;
   #endWatch: () => void;
+  readonly #hints = new PeerHints();
   #leader: EngineLeader | undefined;
+  /** The leader that is stepping down. It still learns of the leases that are given back. */
+  #resigning: { readonly leader: EngineLeader; readonly done: Promise<void> } | undefined;
+  /** Set once this replica is stopping. It then never takes over. */
+  #handedOver: Promise<unknown> | undefined;
+  #recallListener: () => void = () => {};
   #leadership: Leadership;
   #leadershipListener: (leadership: Leadership) => void = () => {};
   /**
@@ -91,7 +101,8 @@ export class EngineLog implements OperatedLog {
    * timeout.
    */
   #takeOverTimeoutMs: number;
-  #busy = false;
+  /** The running poll, trim or attempt to take over. */
+  #task: Promise<void> | undefined;
   #polledAt = performance.now();
   #trimmedAt = performance.now();
   /** When this replica last resigned as leader to let a fitter replica lead. */
@@ -114,7 +125,10 @@ export class EngineLog implements OperatedLog {
     const { engine, applied, members, onEvent } = options;
     this.#members = members;
     this.#writer = new RecordWriter(engine, newest, {
-      news: (record) => this.#onNewRecord(record),
+      news: (record) => {
+        this.#onNewRecord(record);
+        this.#considerTakeOver();
+      },
       reachable: (isReachable) => onEvent({ kind: isReachable ? "engine-found" : "engine-lost" }),
       wentBack: () => this.#onEngineDataLoss(),
     });
@@ -212,16 +226,32 @@ export class EngineLog implements OperatedLog {
   /** Reports whether the store's disk has free space. A leader without free space resigns. */
   setReaderHasRoom(room: boolean): void {
     this.#storeHasDiskSpace = room;
-    if (!room && this.#leader !== undefined) void this.#resign(this.#leader);
+    if (!room && this.#leader !== undefined) this.#resign(this.#leader);
+  }
+
+  /** Reports that another replica has answered on a connection, whose end `peerLost` will report. */
+  peerConnected(peer: ReplicaId): void {
+    this.#hints.connected(peer);
+  }
+
+  peerLost(peer: ReplicaId): void {
+    this.#hints.lost(peer);
+    this.#considerTakeOver();
   }
 
   readonly leases: Leases = {
-    grant: (holder, fresh) => this.#leader?.grantLease(holder, fresh),
+    grant: (holder, fresh, frontend) => this.#leader?.grantLease(holder, fresh, frontend),
     acknowledge: (holder, through) => this.#leader?.acknowledge(holder, through),
-    end: (holder) => this.#leader?.endLease(holder),
-    // Nothing to do: this log never asks holders to give their leases back. Leadership changes only when the leader
-    // stops, and by then its connections to the holders are closed.
-    onRecall: () => {},
+    end: (holder) => (this.#leader ?? this.#resigning?.leader)?.endLease(holder),
+    onRecall: (listener) => {
+      this.#recallListener = listener;
+    },
+    surrenders: {
+      // Every record has a roster, because a replica that does not know the field drops it.
+      enable: () => {},
+      isAwaited: (frontend) => this.#leader?.awaitsSurrender(frontend) === true,
+      record: (frontend, term) => this.#leader?.recordSurrender(frontend, term),
+    },
   };
 
   onLeadership(listener: (leadership: Leadership) => void): void {
@@ -249,7 +279,9 @@ export class EngineLog implements OperatedLog {
   async barrier(): Promise<LogIndex> {
     const leader = this.#leader;
     if (leader === undefined || this.#closed) throw notLeaderFailure();
+    const { enrolled } = leader;
     const answered = await this.#checkLeadership();
+    if (enrolled !== undefined) await enrolled;
     if (this.#leader !== leader) throw notLeaderFailure();
     if (!answered)
       throw new OperatingFailure(
@@ -306,13 +338,28 @@ export class EngineLog implements OperatedLog {
     this.#options.engine.putRecord(key, `${through}`).catch(() => undefined);
   }
 
+  /**
+   * Prepares for a stop: this replica no longer wants to lead, and a leader resigns. Resolves when another replica can
+   * take over, or after `engineTimes.handOverMs`.
+   */
+  async handOver(): Promise<void> {
+    const resign = async (): Promise<void> => {
+      if (this.#leader !== undefined) this.#resign(this.#leader);
+      // An attempt to take over may be under way. If it succeeds, it resigns at once.
+      else await this.#task;
+      await this.#resigning?.done;
+    };
+    this.#handedOver ??= within(engineTimes.handOverMs, resign());
+    await this.#handedOver;
+  }
+
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
     clearInterval(this.#tickTimer);
     this.#endWatch();
     this.#reader.close();
-    if (this.#leader !== undefined) await this.#resign(this.#leader);
+    await this.handOver();
     this.#writer.close();
     await this.#options.engine.close();
   }
@@ -327,10 +374,13 @@ export class EngineLog implements OperatedLog {
     this.#options.onWentBack();
   }
 
-  async #resign(leader: EngineLeader): Promise<void> {
-    const resigned = leader.resign();
+  #resign(leader: EngineLeader): void {
+    const done = leader.resign(this.#hints.successorOf(this.#options.id)).then(() => {
+      this.#resigning = undefined;
+    });
+    this.#resigning = { leader, done };
+    this.#recallListener();
     this.#stopLeading(leader);
-    await resigned;
   }
 
   /**
@@ -388,41 +438,56 @@ export class EngineLog implements OperatedLog {
 
   #tick(): void {
     this.#engineProblem = this.#options.engine.problem();
-    if (this.#busy || this.#closed) return;
+    this.#considerTakeOver();
+    if (this.#task !== undefined || this.#closed) return;
     this.#writer.reportSilence();
-    const { silentMs, newest } = this.#writer;
-    const fitness = this.#options.fitness();
-    const isSuited = this.#reader.keepsUp && (fitness === "fit" || fitness === "claim");
-    if (this.#leader !== undefined) {
-      if (
-        fitness === "unfit" ||
-        (!isSuited && performance.now() - this.#lastResignedAt > engineTimes.giveWayAgainMs)
-      ) {
-        this.#lastResignedAt = performance.now();
-        void this.#resign(this.#leader);
-      } else if (performance.now() - this.#trimmedAt >= engineTimes.trimMs)
-        void this.#runExclusively(() => this.#trimLog());
+    const now = performance.now();
+    if (this.#leader === undefined) {
+      if (now - this.#polledAt >= engineTimes.pollMs && this.#writer.silentMs >= engineTimes.pollMs)
+        this.#runExclusively(() => this.#poll());
       return;
     }
-    // A replica that lags or is hard to reach waits longer before taking over, so it leads only if no other replica
-    // does.
-    const isReady = isSuited && this.#storeHasDiskSpace;
-    const patienceMs = this.#takeOverTimeoutMs + (isReady ? 0 : 2 * engineTimes.silenceMs);
-    const isVacant = newest.leader === undefined;
-    if (fitness === "claim" && isReady) void this.#runExclusively(() => this.#takeOver(true));
-    else if (fitness !== "unfit" && silentMs >= (isVacant ? patienceMs - engineTimes.silenceMs : patienceMs))
-      void this.#runExclusively(() => this.#takeOver());
-    else if (performance.now() - this.#polledAt >= engineTimes.pollMs && silentMs >= engineTimes.pollMs)
-      void this.#runExclusively(() => this.#poll());
+    const givesWay = !this.#isSuited && now - this.#lastResignedAt > engineTimes.giveWayAgainMs;
+    if (givesWay || this.#options.fitness() === "unfit") {
+      this.#lastResignedAt = now;
+      this.#resign(this.#leader);
+    } else if (now - this.#trimmedAt >= engineTimes.trimMs) this.#runExclusively(() => this.#trimLog());
   }
 
-  async #runExclusively(act: () => Promise<unknown>): Promise<void> {
-    this.#busy = true;
-    try {
-      await act();
-    } finally {
-      this.#busy = false;
-    }
+  get #isSuited(): boolean {
+    const fitness = this.#options.fitness();
+    return this.#reader.keepsUp && (fitness === "fit" || fitness === "claim");
+  }
+
+  /** Whether this replica should try to replace the newest record that it has seen. */
+  get #wantsToLead(): boolean {
+    const fitness = this.#options.fitness();
+    if (this.#leader || this.#resigning || this.#handedOver || this.#closed || fitness === "unfit")
+      return false;
+    const { silentMs, newest } = this.#writer;
+    const isVacant = newest.leader === undefined;
+    const patienceMs = this.#takeOverTimeoutMs - (isVacant ? engineTimes.silenceMs : 0);
+    // A replica that lags or is hard to reach waits longer before taking over, so it leads only if no other replica
+    // does.
+    if (!this.#isSuited || !this.#storeHasDiskSpace)
+      return silentMs >= patienceMs + 2 * engineTimes.silenceMs;
+    if (fitness === "claim" || this.#hints.suspects(newest.leader) || silentMs >= patienceMs) return true;
+    // The record of a resignation keeps the incarnation of the replica that has resigned.
+    if (!isVacant || newest.incarnation === this.#options.incarnation) return false;
+    return newest.successor === this.#options.id || silentMs >= engineTimes.successorMs;
+  }
+
+  #considerTakeOver(): void {
+    if (this.#task === undefined && this.#wantsToLead) this.#runExclusively(() => this.#takeOver());
+  }
+
+  #runExclusively(act: () => Promise<unknown>): void {
+    const before = this.#writer.newest;
+    this.#task = act().then(() => {
+      this.#task = undefined;
+      // Without a new record, the next attempt waits for a tick. The engine may be refusing every request.
+      if (this.#writer.newest !== before) this.#considerTakeOver();
+    });
   }
 
   async #poll(): Promise<void> {
@@ -430,26 +495,29 @@ export class EngineLog implements OperatedLog {
     await this.#writer.refresh();
   }
 
-  async #takeOver(isClaim = false): Promise<void> {
-    const lastSeen = this.#writer.newest;
+  async #takeOver(): Promise<void> {
     // Re-read the control record first: the leader may be alive, and this replica may simply have missed its last
     // write.
-    if (!(await this.#writer.refresh()) || this.#closed) return;
-    const before = this.#writer.newest;
-    if (before !== lastSeen && !isClaim) return;
+    if (!(await this.#writer.refresh()) || !this.#wantsToLead) return;
+    const { newest: before, newestSeenAt } = this.#writer;
     const { cluster, id: leader, incarnation } = this.#options;
+    const ownTerm = term(before.term + 1 + Math.floor(this.#options.random() * termStepMax));
+    const roster = new RecordRoster(ownTerm, before, newestSeenAt);
     const sentAt = performance.now();
     const record: LogRecord = {
       ...before,
       cluster,
       sequence: before.sequence + 1,
-      term: term(before.term + 1 + Math.floor(this.#options.random() * termStepMax)),
+      term: ownTerm,
       leader,
       incarnation,
       leasesEnded: false,
+      roster: roster.startRound(),
+      successor: undefined,
     };
+    this.#hints.spend(before.leader);
     const isCutOff = (): boolean => this.#closed || performance.now() - sentAt > engineTimes.silenceMs;
-    if (!(await this.#writer.write(record, undefined, isCutOff)) || this.#closed) return;
+    if (!(await this.#writer.write(record, undefined, isCutOff))) return;
     this.#takeOverTimeoutMs = this.#randomTakeOverTimeoutMs();
     this.#pendingAppends.forgetFrom(logIndex(record.last + 1));
     const own: EngineLeader = new EngineLeader(
@@ -460,8 +528,9 @@ export class EngineLog implements OperatedLog {
       },
       record,
       sentAt,
-      before.leasesEnded,
+      roster,
     );
+    if (this.#handedOver !== undefined) return this.#resign(own);
     this.#leader = own;
     this.#unarchivedRatio = undefined;
     this.#endWatch();

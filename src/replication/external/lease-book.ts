@@ -3,13 +3,14 @@
  * acknowledged, because only those can be committed.
  *
  * A lease's duration counts from one of the leader's successful writes to etcd or PostgreSQL. So it expires before a
- * new leader acts: that leader takes over after the write, and then waits for the maximum lease duration.
+ * new leader acts, unless its holder has surrendered it (record-roster.ts).
  */
 import { assert } from "../../lib/assert.ts";
-import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { type FrontendId, type LogIndex, logIndex } from "../../lib/units.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 
 interface Lease {
+  readonly frontend: FrontendId;
   /** The time by which the lease will certainly have expired, even if its holder's clock runs slower. */
   expiresAt: number;
   acknowledged: LogIndex;
@@ -22,7 +23,14 @@ export class LeaseBook {
    * Grants a new lease (`fresh`) or renews one, for `remainingMs`. Returns whether that succeeded. `last` is the index
    * of the newest entry: a new holder need not acknowledge entries up to it.
    */
-  grant(holder: number, fresh: boolean, remainingMs: number, now: number, last: LogIndex): boolean {
+  grant(
+    holder: number,
+    fresh: boolean,
+    frontend: FrontendId,
+    remainingMs: number,
+    now: number,
+    last: LogIndex,
+  ): boolean {
     const held = this.#leases.get(holder);
     assert(!fresh || held === undefined, () => `holder number ${holder} was used before`);
     const isLive = fresh || (held !== undefined && held.expiresAt > now);
@@ -31,7 +39,7 @@ export class LeaseBook {
     if (held !== undefined) held.expiresAt = Math.max(held.expiresAt, expiresAt);
     else {
       this.#removeExpired(now);
-      this.#leases.set(holder, { expiresAt, acknowledged: last });
+      this.#leases.set(holder, { frontend, expiresAt, acknowledged: last });
     }
     return true;
   }
@@ -51,6 +59,12 @@ export class LeaseBook {
     for (const { expiresAt, acknowledged } of this.#leases.values())
       if (expiresAt > now && acknowledged < limit) limit = acknowledged;
     return logIndex(limit);
+  }
+
+  /** Returns the front-ends that have a live lease. */
+  holders(now: number): readonly FrontendId[] {
+    this.#removeExpired(now);
+    return Array.from(this.#leases.values(), ({ frontend }) => frontend);
   }
 
   /** Returns when the next live lease expires, or `undefined` if there is none. */

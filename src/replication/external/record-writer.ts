@@ -35,7 +35,6 @@ export class RecordWriter {
   readonly #engine: Engine;
   readonly #events: RecordWriterEvents;
   #newest: LogRecord;
-  /** When this replica first saw the newest version of the log's control record. */
   #newestSeenAt = performance.now();
   /**
    * The version of the log's control record that this replica is currently writing. A watch or a read may return it
@@ -60,6 +59,11 @@ export class RecordWriter {
   /** The approximate size of the entries that have not been trimmed from the log. */
   get keptBytes(): number {
     return this.#newest.bytes - this.#newest.baseBytes;
+  }
+
+  /** When this replica first saw `newest`. */
+  get newestSeenAt(): number {
+    return this.#newestSeenAt;
   }
 
   /** The time since this replica last saw the log's control record change. */

@@ -68,7 +68,7 @@ export interface Leases {
    * one listener is supported.
    */
   onRecall(listener: () => void): void;
-  /** Lets a new leader commit before the leases of former leaders have expired. Only the embedded log offers this. */
+  /** Lets a new leader commit before the leases of former leaders have expired. */
   readonly surrenders?: Surrenders;
 }
 

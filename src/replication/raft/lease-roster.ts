@@ -19,17 +19,28 @@ import { longestLeaseMs } from "./lease-times.ts";
 import { type Roster, unknownFrontend, unknownRoster } from "./message.ts";
 import type { LeaderState, Raft } from "./raft.ts";
 
-/** When every lease that is based on a past round will have expired. */
-const longestLeaseEnd = ({ now, config }: Raft): number => now + longestLeaseMs(config.leaseMs);
+/** What these rules need of a leader's state. The log in an external engine uses them too (record-roster.ts). */
+export type RosterRounds = Pick<
+  LeaderState,
+  "round" | "confirmedRound" | "roster" | "enrolled" | "formerHolders"
+>;
 
-export function rememberRoster(raft: Raft, roster: Roster): void {
+export interface RosterKeeper extends Pick<Raft, "now" | "term" | "sendsRosters" | "possibleHolders"> {
+  readonly config: { readonly leaseMs: number };
+  readonly leaderState: RosterRounds | undefined;
+}
+
+/** When every lease that is based on a past round will have expired. */
+const longestLeaseEnd = ({ now, config }: RosterKeeper): number => now + longestLeaseMs(config.leaseMs);
+
+export function rememberRoster(raft: RosterKeeper, roster: Roster): void {
   const { possibleHolders, now } = raft;
   for (const [frontend, until] of possibleHolders) if (until <= now) possibleHolders.delete(frontend);
   for (const frontend of roster) possibleHolders.set(frontend, longestLeaseEnd(raft));
 }
 
 /** The front-ends that this replica reports with its vote. */
-export function rosterForVote({ sendsRosters, possibleHolders, now }: Raft): Roster {
+export function rosterForVote({ sendsRosters, possibleHolders, now }: RosterKeeper): Roster {
   if (!sendsRosters) return unknownRoster;
   return [...possibleHolders].flatMap(([frontend, until]) => (until > now ? frontend : []));
 }
@@ -38,14 +49,14 @@ export function rosterForVote({ sendsRosters, possibleHolders, now }: Raft): Ros
  * Names the front-end in the rosters of the next rounds, for as long as a lease can last. Returns whether the newest
  * confirmed round covers it.
  */
-export function enroll(raft: Raft, leaderState: LeaderState, frontend: FrontendId): boolean {
+export function enroll(raft: RosterKeeper, leaderState: RosterRounds, frontend: FrontendId): boolean {
   const sinceRound = leaderState.enrolled.get(frontend)?.sinceRound ?? leaderState.round + 1;
   leaderState.enrolled.set(frontend, { sinceRound, until: longestLeaseEnd(raft) });
   return !raft.sendsRosters || leaderState.confirmedRound >= sinceRound;
 }
 
 /** Fixes the roster of the round that begins. The leader remembers it too, because it counts itself in the majority. */
-export function startRoster(raft: Raft, leaderState: LeaderState): void {
+export function startRoster(raft: RosterKeeper, leaderState: RosterRounds): void {
   const { enrolled } = leaderState;
   for (const [frontend, { until }] of enrolled) if (until <= raft.now) enrolled.delete(frontend);
   leaderState.roster = raft.sendsRosters ? [...enrolled.keys()] : unknownRoster;
@@ -53,11 +64,11 @@ export function startRoster(raft: Raft, leaderState: LeaderState): void {
 }
 
 /** Whether this replica leads, and cannot commit because this front-end may hold a lease of a former leader. */
-export function awaitsSurrender({ leaderState, now }: Raft, frontend: FrontendId): boolean {
+export function awaitsSurrender({ leaderState, now }: RosterKeeper, frontend: FrontendId): boolean {
   return (leaderState?.formerHolders.get(frontend) ?? now) > now;
 }
 
 /** Records that the front-end has no lease of a term before `term`, and will never accept one. */
-export function recordSurrender(raft: Raft, frontend: FrontendId, term: Term): void {
+export function recordSurrender(raft: RosterKeeper, frontend: FrontendId, term: Term): void {
   if (term === raft.term && frontend !== unknownFrontend) raft.leaderState?.formerHolders.delete(frontend);
 }

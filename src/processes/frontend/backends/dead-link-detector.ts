@@ -4,7 +4,7 @@
  * the link is closed if it stays silent. Processes on the same machine need no probe: the operating system closes
  * their connections.
  */
-import type { Peer } from "./links.ts";
+import type { Peer } from "../../../protocol/links.ts";
 
 export interface DeadLinkDetectorOwner {
   /** Sends a cheap probe that the process on this link answers at once. */

@@ -25,6 +25,7 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 import { oldestServedRules } from "../../../market/versions.ts";
 import type { Hello } from "../../../protocol/hello.ts";
 import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
+import { Links, type Peer } from "../../../protocol/links.ts";
 import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import { readRequests } from "../../../protocol/reads/read-request.ts";
@@ -40,7 +41,6 @@ import {
   serviceFrames,
 } from "../../../protocol/service.ts";
 import { DeadLinkDetector, silenceTimeouts } from "./dead-link-detector.ts";
-import { Links, type Peer } from "./links.ts";
 import { Outbox, type PendingSubmission } from "./outbox.ts";
 import { ReadDispatcher } from "./read-dispatcher.ts";
 import { TracedSubmissions } from "./traced-submissions.ts";
@@ -86,8 +86,8 @@ export interface LeaseHolder {
   leaderChanged(leader: KnownLeader | undefined): void;
   granted(nowMs: number, link: number, grant: LeaseGrant): void;
   recalled(nowMs: number, link: number, session: number): void;
-  /** Gives up any lease of a term before `term`, and refuses such leases from now on. */
-  surrender(term: number): void;
+  /** Gives up any lease of a term before `term`, and refuses further ones. */
+  surrender(nowMs: number, term: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
   /**
    * Called before writes to these items are sent on this link. Tries to claim the items, that is, to acknowledge their
@@ -402,7 +402,7 @@ export class Replicas implements ReplicaClient {
         return;
       case serviceFrames.surrenderRequest.kind: {
         const request = serviceFrames.surrenderRequest.read(body);
-        leaseHolder.surrender(request.term);
+        leaseHolder.surrender(this.#owner.now(), request.term);
         this.#replicaLinks.send(replica.link, serviceFrames.surrender, request);
         return;
       }

@@ -195,19 +195,27 @@ test("whatever events occur, a front-end's permission to answer from its cache n
 describe("a surrender", () => {
   test("a surrender ends a lease of an earlier term, and keeps one of the same term", () => {
     const lease = createHeldLease();
-    assert.deepEqual([lease.surrender(1), lease.holds(1)], [[], true]);
-    assert.deepEqual([lease.surrender(2), lease.holds(1)], [sessionEndedChanges(true), false]);
+    assert.deepEqual([lease.surrender(0, 1), lease.holds(1)], [[], true]);
+    assert.deepEqual([lease.surrender(0, 2), lease.holds(1)], [sessionEndedChanges(true), false]);
   });
 
   test("after a surrender, the former leader's grants are refused, whether in flight or requested later", () => {
     const lease = createRequestedLease();
-    lease.surrender(3);
-    lease.surrender(1);
+    lease.surrender(0, 3);
+    lease.surrender(0, 1);
     assert.deepEqual(lease.granted(1, link, createGrant(1, 3)), []);
     assert.ok(lease.request(1_000));
     assert.deepEqual(lease.granted(1_000, link, createGrant(2, 4, leaseMs, 2)), []);
     assert.ok(lease.request(2_000));
     lease.granted(2_000, link, createGrant(3, 5, leaseMs, 3));
     assert.equal(lease.session, 5);
+  });
+
+  test("a surrender ends, so that a leader can grant leases after the engine has forgotten a higher term", () => {
+    const lease = createRequestedLease();
+    lease.surrender(0, 900);
+    assert.ok(lease.request(6_000));
+    lease.granted(6_000, link, createGrant(2, 4, leaseMs, 2));
+    assert.equal(lease.session, 4);
   });
 });

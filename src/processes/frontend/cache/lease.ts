@@ -49,6 +49,12 @@ interface SentRequest {
 const noChanges: readonly LeaseChange[] = [];
 const distantPastMs = Number.NEGATIVE_INFINITY;
 
+/**
+ * How long a surrender binds this front-end. A deposed leader can grant nothing after the longest lease, which is far
+ * shorter. A surrender must end, because terms go back if etcd or PostgreSQL loses its newest writes.
+ */
+const surrenderMs = 5_000;
+
 export class Lease {
   #leader: LeaseLeader | undefined;
   #heldLease: HeldLease | undefined;
@@ -63,6 +69,7 @@ export class Lease {
   #stopped = false;
   /** The newest term to whose leader this front-end has surrendered. Grants of earlier terms are refused. */
   #minTerm = 0;
+  #surrenderedAtMs = distantPastMs;
 
   /** Whether the lease is valid at this time, so that cached replies may be used. */
   holds(nowMs: number): boolean {
@@ -129,6 +136,7 @@ export class Lease {
     const leader = this.#leader;
     if (sent === undefined || leader?.link !== link || this.#stopped) return lapsed;
     if (grant.request <= this.#lastGrantedRequest || grant.term < leader.term) return lapsed;
+    if (nowMs > this.#surrenderedAtMs + surrenderMs) this.#minTerm = 0;
     if (grant.term < this.#minTerm) return lapsed;
     const held = this.#heldLease;
     if (held !== undefined && grant.term < held.term) return lapsed;
@@ -162,8 +170,9 @@ export class Lease {
     return changes;
   }
 
-  /** Ends a session of a term before `term`, and refuses all grants of such terms for the rest of this process's life. */
-  surrender(term: number): readonly LeaseChange[] {
+  /** Ends a session of a term before `term`, and refuses the grants of such terms for `surrenderMs`. */
+  surrender(nowMs: number, term: number): readonly LeaseChange[] {
+    this.#surrenderedAtMs = nowMs;
     this.#minTerm = Math.max(this.#minTerm, term);
     return this.#heldLease !== undefined && this.#heldLease.term < term ? this.#endSession(true) : noChanges;
   }

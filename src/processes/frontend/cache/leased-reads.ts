@@ -324,8 +324,8 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
     this.#owner.sendEnd(link, session);
   }
 
-  surrender(term: number): void {
-    this.#applyLeaseChanges(this.#lease.surrender(term));
+  surrender(nowMs: number, term: number): void {
+    this.#applyLeaseChanges(this.#lease.surrender(nowMs, term));
   }
 
   /**

@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, DecodeError } from "../../../lib/bytes.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import { bytes, list, record, varint } from "../../../lib/codec.ts";
 import type { LogIndex, Term } from "../../../lib/units.ts";
-import { logIndex, replicaId, term } from "../../../lib/units.ts";
+import { frontendId, logIndex, replicaId, term } from "../../../lib/units.ts";
 import type { Chunk, LogRecord } from "./engine.ts";
 
 const chunkFormatVersion = 1;
@@ -63,7 +63,10 @@ export function decodeRecord(text: string): LogRecord {
     return value;
   };
   const base = fields.base as Record<string, unknown>;
+  const { roster } = fields;
   const decoded: LogRecord = {
+    ...(Array.isArray(roster) && roster.every(Number.isSafeInteger) && { roster: roster.map(frontendId) }),
+    ...(fields.successor !== undefined && { successor: replicaId(count("successor")) }),
     ...(typeof fields.cluster === "string" && { cluster: fields.cluster }),
     ...(typeof fields.replacedBy === "string" && { replacedBy: fields.replacedBy }),
     sequence: count("sequence"),

@@ -20,6 +20,12 @@ export const engineTimes = {
    * same time.
    */
   silenceSpreadMs: 400,
+  /** How long the other replicas leave the leadership to the successor that a resigning leader has named. */
+  successorMs: 20,
+  /** How long a resigning leader waits for its leases to be given back. Its successor waits for the rest. */
+  recallMs: 20,
+  /** The longest time that a leader spends on resigning. */
+  handOverMs: 500,
   /** A replica rereads the log's control record after this long without an update, because `watch` may miss updates. */
   pollMs: 250,
   /**

@@ -10,6 +10,7 @@
 
 import type { LogIndex, ReplicaId, Term } from "../../../lib/units.ts";
 import type { EntryId } from "../../log/port.ts";
+import type { Roster } from "../../raft/message.ts";
 
 /** The log's single control record, which names the leader and the extent of the log. Every write replaces it. */
 export interface LogRecord {
@@ -36,6 +37,10 @@ export interface LogRecord {
    * Set by a resigning leader if all leases that it granted have ended, so that the next leader need not wait for them.
    */
   readonly leasesEnded: boolean;
+  /** The front-ends that may hold a lease (record-roster.ts). If it is missing, any front-end may. */
+  readonly roster?: Roster;
+  /** Set by a resigning leader: the replica that is to take over first. */
+  readonly successor?: ReplicaId | undefined;
   /** Seals the log: the id of the restored market that has replaced this one. No replica uses a sealed log. */
   readonly replacedBy?: string;
   /** The last entry that was trimmed from the start of the log. */

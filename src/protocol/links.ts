@@ -3,11 +3,11 @@
  * that this process never reuses. So an answer from a closed connection is never mistaken for an answer from the
  * connection that replaced it.
  */
-import type { ByteReader } from "../../../lib/bytes.ts";
-import { isSameService, type ServiceAddress } from "../../../lib/net/address.ts";
-import { Dialer } from "../../../lib/net/dialer.ts";
-import type { OutgoingFrame } from "../../../lib/net/frame.ts";
-import { type Hello, helloFrame } from "../../../protocol/hello.ts";
+import type { ByteReader } from "../lib/bytes.ts";
+import { isSameService, type ServiceAddress } from "../lib/net/address.ts";
+import { Dialer } from "../lib/net/dialer.ts";
+import type { OutgoingFrame } from "../lib/net/frame.ts";
+import { type Hello, helloFrame } from "./hello.ts";
 
 /** A service and its current connection. `link` is the connection's number, or 0 while the service is disconnected. */
 export interface Peer {
