@@ -139,11 +139,6 @@ const orderCases = [
   busiestOrderCase("PATCH /orders/:number", { metadata: fullMetadata("d") }),
   busiestOrderCase("POST /orders/:number/refunds", { refundMinor: 100 }),
   busiestOrderCase("POST /orders/:number/refunds/correct", { refundId: 5, refundMinor: 100 }),
-  requestCase("POST /orders/:number/refunds/reverse", "1,000 parts, 400 events", async (shop) => {
-    const at = await shop.busiestOrder();
-    const { refunds } = await shop.data<{ refunds: readonly Data[] }>(`GET /orders/${at}`);
-    return { at, body: { refundId: refunds[0]?.refundId } };
-  }),
   ...["/orders", "/to-ship"].flatMap((path, i) => [
     busiestOrderCase(`POST ${path}/:number/fulfillments`, { lines: everyLine, tracking: `GLS ${i}` }),
     busiestOrderCase(`POST ${path}/:number/fulfillments/tracking`, { id: 1, tracking: `DPD ${i}` }),

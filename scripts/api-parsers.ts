@@ -19,14 +19,12 @@ export interface Schema {
 /** How the object that the client library returns differs from the JSON in the server's reply. */
 interface ClientOverrides {
   readonly omitted?: readonly string[];
-  /** Fields that the schema requires, but that older servers do not send. */
-  readonly optional?: readonly string[];
   /**
    * Optional string and integer fields that the parsed object always has, with the value `undefined` if the reply omits
    * them.
    */
   readonly alwaysPresent?: readonly string[];
-  readonly defaults?: Readonly<Record<string, 0 | 1 | false | readonly []>>;
+  readonly defaults?: Readonly<Record<string, 0 | false | readonly []>>;
   /**
    * Fields with custom parsing code. Each value is a TypeScript expression, in which `from` is the reply's JSON object.
    */
@@ -64,6 +62,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
     alwaysPresent: ["reference", "customer", "cancelledAt"],
     defaults: { returns: [], refundedMinor: 0 },
     computed: {
+      // A published system's tiers answer an order with `order_number` alone.
       number: `f.integer(from, "number" in from ? "number" : "order_number")`,
       side: `f.side(from, "type")`,
       at: "String(from.at)",
@@ -73,8 +72,6 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   },
   Hold: {
     omitted: redundantFields,
-    // A market that sends no version cannot change a hold's lines.
-    defaults: { version: 1 },
     alwaysPresent: ["reference", "customer", "endedAt", "order"],
   },
   Webhook: {
@@ -83,7 +80,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
     computed: { secret: secretFieldExpression },
   },
   PackingOrder: {},
-  ImportedParcels: { optional: ["tracked", "warnings", "encoding", "columns", "ignoredColumns"] },
+  ImportedParcels: {},
   Imported: {
     omitted: [
       "dryRun",
@@ -95,7 +92,6 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
       "columns",
       "example",
     ],
-    optional: ["preview", "previewCount", "format", "skipped", "addedLocations"],
     defaults: { warnings: [] },
   },
   FileProblem: { alwaysPresent: ["line"] },
@@ -154,7 +150,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
     schema = named(name),
     differences = overridesByReplySchema[name] ?? {},
   ): string {
-    const { omitted, optional, alwaysPresent, defaults = {}, computed = {}, hasSums } = differences;
+    const { omitted, alwaysPresent, defaults = {}, computed = {}, hasSums } = differences;
     const members = Object.entries(computed).map(([field, expression]) => `${field}: ${expression}`);
     const optionalMembers: string[] = [];
     for (const [field, inner] of Object.entries(present(schema.properties, `the fields of ${name}`))) {
@@ -165,8 +161,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
         members.push(`${field}: f.optional${capitalise(read.slice("f.".length))}`);
       else if (field in defaults)
         members.push(`${field}: from.${field} === undefined ? ${JSON.stringify(defaults[field])} : ${read}`);
-      else if (schema.required?.includes(field) && !optional?.includes(field))
-        members.push(`${field}: ${read}`);
+      else if (schema.required?.includes(field)) members.push(`${field}: ${read}`);
       else optionalMembers.push(`${field}: ${parser}`);
     }
     if (optionalMembers.length > 0) {

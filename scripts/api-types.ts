@@ -48,7 +48,6 @@ const usedSchemas = [
     "NewFulfillment",
     "TrackingChange",
     "NewRefund",
-    "RefundReversal",
     "NewExchange",
     "OrderChange",
     "ItemDefaults",
@@ -56,7 +55,7 @@ const usedSchemas = [
   ],
 ];
 
-/** The client's types omit a `null` that means "absent": older markets refuse it, and code that reads such a field expects none. */
+/** The client's types omit a `null` that means "absent", because code that reads such a field expects none. */
 const withoutIgnoredNulls = (schemas: object): object =>
   JSON.parse(JSON.stringify(schemas), (_, node) =>
     node?.["x-null-is-absent"] ? { ...node, type: node.type[0] } : node,

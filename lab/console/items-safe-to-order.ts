@@ -37,7 +37,7 @@ export async function findItemsSafeToOrder({
       sales = await client.sales();
       for await (const { name } of client.eachWaitingListEntry()) awaited.add(name);
     } catch (error) {
-      // A market that runs an older release has no routes for sales and waiting lists, and answers 404.
+      // A published system has no routes for sales and waiting lists, and answers 404.
       if (!(error instanceof ClientFailure && error.status === 404)) throw error;
     }
     const hasQueues = awaited.size > 0 || sales.some(({ status }) => status !== "ended");

@@ -71,10 +71,9 @@ async function tourOrders(call: Call): Promise<void> {
     reference: `payment-${++payments}`,
   });
 
-  const [order, reversed] = [`/orders/${await place()}`, `/orders/${await place()}`];
-  for (const path of [order, reversed]) await call(`POST ${path}/refunds`, { refundMinor: 500 });
+  const order = `/orders/${await place()}`;
+  await call(`POST ${order}/refunds`, { refundMinor: 500 });
   await call(`POST ${order}/refunds/correct`, { refundId: 1, refundMinor: 700 });
-  await call(`POST ${reversed}/refunds/reverse`, { refundId: 1 });
   // A purchase's version is a log position.
   const onPurchase: Call = (request, body) => call(request, body, ["version"]);
   const readVersion = async (): Promise<number> => (await onPurchase(`GET ${order}/purchase`)).version;

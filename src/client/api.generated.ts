@@ -1653,18 +1653,6 @@ export interface components {
         };
         /**
          * @example {
-         *       "refundId": 1
-         *     }
-         */
-        readonly RefundReversal: {
-            readonly refundId: number;
-            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
-            readonly ifRevision?: number;
-            /** @description Your reason for the change. The change feed shows this note. */
-            readonly note?: string;
-        };
-        /**
-         * @example {
          *       "return": [
          *         {
          *           "line": 0,

@@ -33,13 +33,13 @@ test("a client without the `resource` option discovers the URL path of the marke
   assert.equal(service.requests.filter(({ path }) => path.startsWith("/api/-/")).length, 1);
 });
 
-test("if a proxy blocks `/cluster` on an older market, the client finds the items' URL by trying known paths such as `/stocks`", async (t) => {
+test("if the caller may not read `/cluster`, the items' path is `-/items`", async (t) => {
   const { service } = await startClientAndService(t, {
     fault: ({ path }) => (path === "/api/cluster" ? { kind: "status", status: 403 } : undefined),
   });
   const client = new BazaarClient({ url: service.url });
   t.after(() => client.close());
-  assert.equal(await client.resource(), "stocks");
+  assert.equal(await client.resource(), "-/items");
 });
 
 /** Creates a client whose clock advances by 0.6 s each time it is read. */
@@ -209,7 +209,7 @@ test('the client parses each kind of change in the feed, and returns an unknown 
   const price = { priceMinor: 100, currency: "USD" };
   const item = { id: 1, name: "Tea", ...price, quantity: 3, held: 2, volume: 0 };
   const lines = [{ id: 1, name: "Tea", quantity: 2, priceMinor: 100 }];
-  const hold = { id: "f00d", status: "confirmed", lines, totalMinor: 200, currency: "USD", at };
+  const hold = { id: "f00d", version: 1, status: "confirmed", lines, totalMinor: 200, currency: "USD", at };
   const about = [
     { kind: "item-added", item },
     { kind: "item-restocked" },

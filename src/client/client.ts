@@ -392,24 +392,6 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/purchase/settle`, seen, key, reply.changedOrder);
   }
 
-  /**
-   * Withdraw a recorded refund. Returned goods stay returned, so the shop may then owe the buyer money for them (docs/reference/reversals.md). Prefer `correctRefund`, which also records the right amount.
-   * See `POST /orders/{number}/refunds/reverse`.
-   */
-  async reverseRefund(
-    number: number,
-    which: O.RefundReversal,
-    key = this.#api.newKey(),
-  ): Promise<O.OrderChangeResult> {
-    return await this.#api.change(
-      "POST",
-      `/orders/${number}/refunds/reverse`,
-      which,
-      key,
-      reply.changedOrder,
-    );
-  }
-
   /** Change the metadata of an order. See `PATCH /orders/{number}`. */
   async changeOrder(
     number: number,

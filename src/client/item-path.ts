@@ -5,12 +5,10 @@ import { parseCluster, reasonIn } from "./parse.ts";
 import type { Query, Requester } from "./requester.ts";
 import type { FinalReply } from "./sender.ts";
 
-/**
- * The URL path under which every market serves its items, whatever it calls them. Services before version 0.3 lack it.
- */
+/** The URL path under which every market serves its items, whatever it calls them. A published system's tiers lack it. */
 const genericItemPath = "-/items";
 
-/** The item paths of the built-in markets, which are tried if a service does not report its own. */
+/** The item paths of the published systems, whose tiers report none if they run without a supervisor. */
 const knownResources = ["stocks", "products", "books"] as const;
 
 /**
@@ -39,8 +37,8 @@ export class ItemPath {
   }
 
   /**
-   * Sends a `GET` to the market's item path, with `below` appended. It first tries `genericItemPath`, which current
-   * services support. Only if that route is missing does it ask the service for the market's own item path.
+   * Sends a `GET` to the market's item path, with `below` appended. It first tries `genericItemPath`.
+   * Only if that route is missing does it ask the service for the market's own item path.
    */
   async read(below: string, query: Query = {}): Promise<FinalReply> {
     if (this.#resource === undefined) {
@@ -76,10 +74,7 @@ export class ItemPath {
 
   async #fetchReportedResource(withinMs?: number): Promise<string | undefined> {
     const { answer } = await this.#requester.get("/cluster", {}, { withinMs });
-    if (answer.status === 401 || answer.status === 403) {
-      const page = await this.#requester.get(`/${genericItemPath}`, { limit: 1 });
-      if (page.answer.status !== 404) return genericItemPath;
-    }
+    if (answer.status === 401 || answer.status === 403) return genericItemPath;
     if (answer.status !== 200) return undefined;
     const { resource } = readData(answer, (body) => parseCluster(body.data));
     return typeof resource === "string" ? resource : undefined;

@@ -91,7 +91,7 @@ test("a hold always has a version, and a new or rotated webhook a secret", async
   const webhook = { id: 1, url: "https://shop.example", status: "active", delivered: 0 };
   const { client } = await startScriptedClient(
     t,
-    [hold, { ...webhook, secret: "whsec_1" }, webhook].map(okAnswer),
+    [{ ...hold, version: 1 }, { ...webhook, secret: "whsec_1" }, webhook].map(okAnswer),
   );
   const [found, added] = [await client.holdById(id), await client.addWebhook(webhook.url)];
   assert(found.kind === "found" && added.kind === "changed");

@@ -38,11 +38,7 @@ export interface PackingOrdersPage {
   readonly facts: ReplyFacts;
 }
 
-/** The fields of the reply to an import of parcels that Bazaar 0.5 does not send. */
-type TableReading = "tracked" | "warnings" | "encoding" | "columns" | "ignoredColumns";
-type ImportedParcels = Omit<Api["ImportedParcels"], TableReading> &
-  Partial<Pick<Api["ImportedParcels"], Exclude<TableReading, "warnings">>> &
-  Partial<Pick<Imported, "warnings">>;
+type ImportedParcels = Omit<Api["ImportedParcels"], "warnings"> & Pick<Imported, "warnings">;
 
 export type ParcelImportResult = (({ readonly kind: "imported" } & ImportedParcels) | Refused) & Concluded;
 
@@ -93,8 +89,6 @@ export interface PayoutOptions {
 export type PayoutOutcome = Api["PayoutOutcome"];
 export type PaymentChange = Api["PaymentChange"];
 export type SettlementByHand = Api["SettlementByHand"];
-
-export type RefundReversal = Api["RefundReversal"];
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */
 export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket"> {

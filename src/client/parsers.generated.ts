@@ -363,7 +363,7 @@ export function parseHold(value: unknown) {
   return {
     id: f.text(from, "id"),
     status: f.word<"active" | "confirmed" | "released" | "expired">(from, "status"),
-    version: from.version === undefined ? 1 : f.integer(from, "version"),
+    version: f.integer(from, "version"),
     lines: f.each(f.nested(parseOrderLine))(from, "lines"),
     totalMinor: f.integer(from, "totalMinor"),
     currency: f.text(from, "currency"),
@@ -547,11 +547,6 @@ export function parseFileWarning(value: unknown) {
 }
 
 export const optionalOfImportedParcels = {
-  tracked: f.integer,
-  warnings: f.each(f.nested(parseFileWarning)),
-  encoding: f.text,
-  columns: f.textMap,
-  ignoredColumns: f.each(f.text),
   sheet: f.text,
 };
 
@@ -560,10 +555,15 @@ export function parseImportedParcels(value: unknown) {
   return {
     dryRun: f.flag(from, "dryRun"),
     shipped: f.integer(from, "shipped"),
+    tracked: f.integer(from, "tracked"),
     unchanged: f.integer(from, "unchanged"),
     skipped: f.integer(from, "skipped"),
     partial: f.each(f.integer)(from, "partial"),
     problems: f.each(f.nested(parseImportedParcels_problems))(from, "problems"),
+    warnings: f.each(f.nested(parseFileWarning))(from, "warnings"),
+    encoding: f.text(from, "encoding"),
+    columns: f.textMap(from, "columns"),
+    ignoredColumns: f.each(f.text)(from, "ignoredColumns"),
     ...f.optionalFields(from, optionalOfImportedParcels),
   };
 }
@@ -651,11 +651,6 @@ export function parseImported_unknownItems(value: unknown) {
 }
 
 export const optionalOfImported = {
-  skipped: f.integer,
-  addedLocations: f.each(f.nested(parseImported_addedLocations)),
-  preview: f.each(f.nested(parseChangedValue)),
-  previewCount: f.integer,
-  format: f.text,
   sheet: f.text,
   delivery: f.nested(parseImported_delivery),
   unknownCount: f.integer,
@@ -669,8 +664,13 @@ export function parseImported(value: unknown) {
     added: f.integer(from, "added"),
     changed: f.integer(from, "changed"),
     unchanged: f.integer(from, "unchanged"),
+    skipped: f.integer(from, "skipped"),
+    addedLocations: f.each(f.nested(parseImported_addedLocations))(from, "addedLocations"),
     problems: f.each(f.nested(parseFileProblem))(from, "problems"),
+    preview: f.each(f.nested(parseChangedValue))(from, "preview"),
+    previewCount: f.integer(from, "previewCount"),
     warnings: from.warnings === undefined ? [] : f.each(f.nested(parseFileWarning))(from, "warnings"),
+    format: f.text(from, "format"),
     ignoredColumns: f.each(f.text)(from, "ignoredColumns"),
     ...f.optionalFields(from, optionalOfImported),
   };

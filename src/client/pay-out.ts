@@ -202,7 +202,7 @@ async function tryToRecord(
   });
 }
 
-/** An erasure changes the references but not the version, and older markets have no version. */
+/** An erasure changes the references but not the version. */
 const fingerprint = ({ version, references, unreferencedOrders }: Purchase): string =>
   JSON.stringify([version, references, unreferencedOrders]);
 

@@ -146,8 +146,7 @@ export interface Payment {
 
 /**
  * The argument of `settlePayment`: a payment with `version: hold.version`, or simply `{ ...hold, reference }`. The
- * second form also sends the hold's `metadata`. The type accepts a missing `version` so that programs for
- * older clients still compile, but the call throws without one.
+ * second form also sends the hold's `metadata`. The call throws if `version` is missing.
  */
 export type PaymentOfHold = Omit<Payment, "version"> &
   ({ readonly version: number | undefined } | (Pick<Hold, "id"> & Partial<Pick<Hold, "version">>));
@@ -218,16 +217,4 @@ export interface CashBookPage {
 }
 
 /** The sales of the orders in a date range, net of their later returns and cancellations. */
-export interface SalesReport extends Omit<Api["SalesReport"], "total" | "periods"> {
-  readonly total: WithCash<Api["SalesReport"]["total"]>;
-  readonly periods: readonly WithCash<Api["SalesReport"]["periods"][number]>[];
-}
-
-type CashField =
-  `${"discount" | "shipping" | "fee" | "tax" | "includedTax" | "paid" | "refunded" | "net"}Minor`;
-
-/**
- * Adds the optional payment and refund totals (docs/reports.md) to a report's figures. They are optional because Bazaar
- * 0.3 does not report them.
- */
-type WithCash<Figures> = Omit<Figures, CashField> & { readonly [Name in CashField]?: number };
+export interface SalesReport extends Readonly<Api["SalesReport"]> {}

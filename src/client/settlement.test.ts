@@ -50,7 +50,7 @@ test("`settlePayment` reports a refund when the service refuses with `hold-chang
 
 test("`settlePayment` reports `paid-twice` only if the service confirms that another payment settled the hold", async (t) => {
   const other = okAnswer({ ...order, reference: "pay-0" });
-  const hold = { ...order, id: "h", status: "confirmed", at: "", expiresAt: "" };
+  const hold = { ...order, id: "h", status: "confirmed", version: 2, at: "", expiresAt: "" };
   const lookups = [
     okAnswer({ ...hold, settled: true }),
     okAnswer(hold),

@@ -72,8 +72,7 @@ export interface Order
   /** The amount paid: the goods plus adjustments such as shipping, tax and discounts. */
   readonly grandTotalMinor: number;
   /**
-   * The total refunded through returns, refunds and the cancellation, minus reversed refunds. It is always 0 if the
-   * server runs Bazaar 0.3.
+   * The total refunded through returns, refunds and the cancellation, minus reversed refunds.
    */
   readonly refundedMinor: number;
   readonly status: string;
@@ -446,16 +445,14 @@ export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answer
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;
 
-/** The fields of a problem or warning that Bazaar 0.9 and earlier do not send. */
+/** The optional fields of a problem or warning. */
 type FindingData = "code" | "text" | "facts" | "remedies";
 
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
   extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
     Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations" | "delivery">,
-    Partial<
-      Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations" | "preview" | "previewCount">
-    > {
+    Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations" | "preview" | "previewCount"> {
   /** The problems that a dry run found. A real import refuses a file with problems. */
   readonly problems: readonly ParsedReply<Api["FileProblem"], "choices" | "headings" | FindingData>[];
   /** Up to 100 warnings about rows that are imported but may be mistakes, such as new items without stock. */

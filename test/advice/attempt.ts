@@ -177,7 +177,6 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/correct/, { refundId: 1, refundMinor: 5 }],
     [/payment$/, { paid: "provider", reference: name }],
     [/outcome$/, { outcome: "failed", amountMinor: 1 }],
-    [/reverse/, { refundId: 1 }],
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],
     [/to-ship.import/, `order,tracking\n${parameter},DHL 1\n`],

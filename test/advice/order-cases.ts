@@ -1,5 +1,7 @@
 /** Refusals of changes to an order: cancellations, returns, refunds and parcels. */
+
 import assert from "node:assert/strict";
+import { reverseRefund } from "../../src/processes/frontend/test-support/shop.test-support.ts";
 import { type Attempt, firstLine } from "./attempt.ts";
 import { after, type Cases, corrected, repeat, unblocked, wrongParameter } from "./case.ts";
 
@@ -19,10 +21,6 @@ async function changeOnce(a: Attempt, i: number): Promise<void> {
   if (a.route.endsWith("settle")) await a.readPurchase();
   if (a.route.endsWith("tracking")) next({ tracking: `UPS ${i}` });
   if (a.route.endsWith("correct")) next({ refundId: i + 1, refundMinor: 10 + i });
-  if (a.route.endsWith("reverse")) {
-    await a.order("refunds", { refundMinor: 400 });
-    next({ refundId: i + 1 });
-  }
   if (a.route.endsWith("fulfillments")) await a.order("fulfillments/cancel", { id: i });
   if (a.route.endsWith("cancel")) {
     await a.order("fulfillments");
@@ -144,7 +142,7 @@ export const orderCases: Cases = {
     await a.retry({ refundId: (await a.ok("GET /orders/:number")).refunds[0].refundId });
   },
   "already-reversed": async (a) => {
-    await a.order("refunds/reverse", { refundId: 1 });
+    await reverseRefund(a.world, Number(a.parameter), 1);
     await a.refused(/record a new refund/);
     await a.order("refunds", { refundMinor: 5 });
   },

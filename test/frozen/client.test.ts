@@ -1,11 +1,12 @@
 /**
- * Tests that the client library keeps the exports of version 1.0, and still parses its replies the same way,
+ * Tests that the client library keeps the public exports of version 1.0, and still parses its replies the same way,
  * even with new fields added.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { MalformedReply, type Parser } from "../../src/client/fields.ts";
+import * as client from "../../src/client/index.ts";
 import { parseChanges } from "../../src/client/parse-changes.ts";
 import { present } from "../../src/lib/assert.ts";
 
@@ -20,20 +21,17 @@ const readReleasedLines = (name: string): string[] =>
     .trimEnd()
     .split("\n");
 
-const modules = await Promise.all(
-  readReleasedLines("client-exports.txt").map(async (line) => {
-    const [file, ...names] = line.split(" ");
-    return {
-      file,
-      names,
-      exports: (await import(`bazaar/src/client/${file}`)) as Record<string, Parser<object>>,
-    };
-  }),
+/** Each line has a module's file, and then its exports. */
+const modules = readReleasedLines("client-exports.txt").map((line) => line.split(" "));
+const parsers: Readonly<Record<string, Parser<object>>> = Object.assign(
+  {},
+  ...(await Promise.all(
+    modules.flatMap(([file]) => (file?.startsWith("parse") ? import(`../../src/client/${file}`) : [])),
+  )),
 );
 const samples = readReleasedLines("client-replies.jsonl").map((line) => JSON.parse(line) as Sample);
 
-const parse = (parser: string, reply: unknown): object =>
-  present(modules.find(({ names }) => names.includes(parser))?.exports[parser], parser)(reply);
+const parse = (parser: string, reply: unknown): object => present(parsers[parser], parser)(reply);
 
 /**
  * Adds an unknown field to every non-empty object in a reply. Empty objects are left alone: in the samples they are
@@ -45,9 +43,15 @@ function withNewFields(reply: object): unknown {
   );
 }
 
-test("every released module of the client keeps its exports", () => {
-  for (const { file, names, exports } of modules)
-    for (const name of names) assert(name in exports, `${file} lacks ${name}`);
+test("the client keeps the exports of its entry point", () => {
+  const [, ...names] = present(
+    modules.find(([file]) => file === "index.ts"),
+    "the entry point",
+  );
+  assert.deepEqual(
+    names.filter((name) => !(name in client)),
+    [],
+  );
 });
 
 test("the client parses replies recorded from released versions to the same results, even when unknown fields are added", () => {

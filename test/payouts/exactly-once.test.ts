@@ -358,7 +358,7 @@ test("a purchase of more than 200 orders has no figure, and is not paid out", as
 });
 
 test("the client previews refunds, lists debts, and passes on warnings", async (t) => {
-  const { market } = await start(t);
+  const { market, reverse } = await start(t);
   await new Staff(market).sell("ann");
   await market.returnUnits(0, { lines });
   const previews = [
@@ -374,7 +374,7 @@ test("the client previews refunds, lists debts, and passes on warnings", async (
   );
   const debts = async () => (await market.orders({ owed: true })).orders.map(({ owedMinor }) => owedMinor);
   assert.deepEqual(await debts(), []);
-  await market.reverseRefund(0, { refundId: 1 });
+  await reverse(1);
   assert.deepEqual(await debts(), [8_900]);
   const small = await market.refundOrder(0, { refundMinor: 500, dryRun: false });
   assert.equal(small.kind === "refunded" && small.order.warnings?.length, 1);

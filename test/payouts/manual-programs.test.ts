@@ -1,5 +1,5 @@
 /**
- * The manual's payout programs of 0.7, 0.8 and today follow unpaid orders, set-offs and stated amounts.
+ * The manual's payout programs of 1.0 and today follow unpaid orders, set-offs and stated amounts.
  * The law: after each act, Stripe has refunded exactly what the buyer has paid beyond the value that they keep.
  */
 import assert from "node:assert/strict";
@@ -96,7 +96,7 @@ test("the manual shows the example shop's adapter", () => {
   assert.equal(codeInManual(thisCheckout, "ts"), adapter.replace('"bazaar"', '"bazaar-client"'));
 });
 
-for (const release of ["0.7", "0.8", undefined] as const)
+for (const release of ["1.0", undefined] as const)
   test(
     `the program of ${release ?? "today"} refunds what the buyer has overpaid`,
     release ? needsRelease(release) : {},

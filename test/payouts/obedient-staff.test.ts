@@ -55,7 +55,7 @@ const acts = fc.record({
 });
 type Act = typeof acts extends fc.Arbitrary<infer Value> ? Value : never;
 /** With `staff`, no program runs, and the market's setting says so. */
-type Program = "none" | "staff" | "prompt" | "late" | "0.7" | "0.8";
+type Program = "none" | "staff" | "prompt" | "late";
 
 /** Checks law 2 on every request that has a preview. */
 function withPreviews(shop: Shop): Shop {
@@ -99,11 +99,7 @@ class History {
 
   async #runProgram(fate: TransferFate): Promise<void> {
     if (!this.#hasProgram) return;
-    // The program of 0.7 reports to its log, so the office cannot advise on its failures.
-    const { outcome, reason } = await this.truth.payOut(
-      this.#program === "0.7" ? "paid" : fate,
-      this.#client,
-    );
+    const { outcome, reason } = await this.truth.payOut(fate, this.#client);
     this.#hasFailure ||= outcome === "failed" || (outcome === "refused" && reason === undefined);
   }
 
@@ -283,16 +279,9 @@ const cases: readonly (readonly [
     "staff",
     [...everywhere, "mark-refunded"],
   ],
-  [
-    "if they make the card refunds, and a later program of 0.9 pays nothing",
-    "staff",
-    ["mark-refunded"],
-    "0.9",
-  ],
   ["with a program", "prompt", [...everywhere, "chargeback", "check-again"]],
   ["with a program that is late, or stopped for a while", "late", everywhere],
-  ["with the client of 0.7", "0.7", ["set-off"], "0.7"],
-  ["with the client of 0.8", "0.8", ["set-off"], "0.8"],
+  ["with the client of 1.0", "prompt", ["set-off"], "1.0"],
 ];
 
 for (const [name, program, expected, release] of cases) {

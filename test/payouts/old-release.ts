@@ -11,6 +11,7 @@ export const releaseCommits = {
   "0.7": "68319336",
   "0.8": "b680c0e6",
   "0.9": "be382c5f",
+  "1.0": "72d5dcb0",
 } as const;
 export type Release = keyof typeof releaseCommits;
 const root = join(import.meta.dirname, "../..");

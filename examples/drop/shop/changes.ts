@@ -7,7 +7,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type BazaarClient, type Change, ClientFailure } from "bazaar";
 import { startExchangeCheckout } from "./checkout.ts";
 import { formatMoney } from "./currency.ts";
-import { payoutChangeNote } from "./old-notes.ts";
 import { expireSessions } from "./open-sessions.ts";
 import { positionFile } from "./position-file.ts";
 import { exchangePaymentNotes, loadDifference, loadOrders } from "./purchase.ts";
@@ -61,8 +60,7 @@ async function handleChange(market: BazaarClient, change: Change): Promise<void>
     }
     case "order-changed": {
       const { number, metadata } = change.changed;
-      if (change.note !== payoutChangeNote && Object.values(metadata).includes(exchangePaymentNotes.failed))
-        await askToPayAgain(market, number);
+      if (Object.values(metadata).includes(exchangePaymentNotes.failed)) await askToPayAgain(market, number);
       break;
     }
     default:

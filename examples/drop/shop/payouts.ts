@@ -1,6 +1,5 @@
 /** Pays out refunds through Stripe (docs/payouts.md). Whatever needs a person appears in the back office's list. */
 import type { BazaarClient, PaymentProvider, Payout } from "bazaar";
-import { removeOldNotes } from "./old-notes.ts";
 import { positionFile } from "./position-file.ts";
 import { reportRefund } from "./refunds.ts";
 import { settings } from "./settings.ts";
@@ -8,9 +7,6 @@ import { stripe } from "./stripe.ts";
 import { stripeProvider } from "./stripe-provider.ts";
 
 const position = positionFile(`${settings.positionFile}.payouts`);
-// Earlier versions kept one position for mails and payouts. It is copied before the mails can move it on.
-if ((await position.read()) === undefined)
-  await position.write((await positionFile(settings.positionFile).read()) ?? "0");
 
 function loggingProvider(market: BazaarClient): PaymentProvider {
   const provider = stripeProvider(stripe, market);
@@ -34,10 +30,9 @@ export const payOut = (market: BazaarClient, number: number): Promise<Payout> =>
 export const runPayouts = (market: BazaarClient): Promise<never> =>
   market.runPayouts(loggingProvider(market), {
     position,
-    async onPayout(number, { outcome, reason }) {
+    onPayout(number, { outcome, reason }) {
       // An unpaid or pending difference is ordinary. Like a shortfall it is listed for staff, but raises no alert.
       if (outcome === "unknown" && reason !== "underpaid")
         console.error(`check order ${number} by hand: the shop cannot tell what is due (${reason})`);
-      await removeOldNotes(market, number);
     },
   });

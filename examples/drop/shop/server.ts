@@ -11,10 +11,9 @@ import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
 import { startCheckout, startExchangeCheckout } from "./checkout.ts";
-import { removeAllOldNotes } from "./old-notes.ts";
 import { loadOpenSessions } from "./open-sessions.ts";
 import { handleStripeCallback, settleSession } from "./payments.ts";
-import { payOut, runPayouts } from "./payouts.ts";
+import { runPayouts } from "./payouts.ts";
 import { loadDifference } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
@@ -145,7 +144,4 @@ createServer((request, response) => {
 }).listen(settings.port, "127.0.0.1", () => console.log(`ready: ${settings.shopUrl}`));
 
 loadOpenSessions();
-removeAllOldNotes(market, payOut).catch((error: unknown) =>
-  console.error(`the shop will try again to remove its old notes at its next start: ${error}`),
-);
 await Promise.all([followChanges(market), runPayouts(market)]);

@@ -59,7 +59,7 @@ async function findProtocolDialect(flags: FlagsOf<"shop">, url: string): Promise
   }
 }
 
-/** Reports flags that cannot take effect. Those that version 0.6 accepted get a warning, and the others `CommandFailure`. */
+/** Reports flags that cannot take effect. Those that only tune the load get a warning, and the others `CommandFailure`. */
 function reportIneffectiveFlags(flags: FlagsOf<"shop">, dialect: DialectChoice | undefined): void {
   const { mode, order } = flags;
   const placesOrders = mode !== "lookup" && mode !== "search" && order === undefined;

@@ -38,8 +38,6 @@ const warehouseActions = [
 const refundTargets = [{}, {}, { of: "goods" }, { of: "shipping" }, { of: "fee" }, { line: 0 }] as const;
 const marks: readonly PaymentMark[] = [{}, {}, { paidElsewhere: false }, { paidElsewhere: true }];
 const references: readonly PaymentMark[] = [{}, {}, { reference: "transfer 1" }];
-/** Only every third order gets reversals, because fewer laws hold once the market infers debts. */
-const getsReversals = (number: number): boolean => number % 3 === 0;
 const getsDoubleRefund = (number: number): boolean => number % 3 === 1;
 /**
  * Only this many of the newest orders are changed, so that several changes hit the same order, concurrently or in
@@ -77,11 +75,6 @@ export function drawRound(schedule: Schedule, shop: ShopModel): readonly Action[
       if (order.till.refunds[refundId - 1]?.state === "paid")
         actions.push({ kind: "correct", number, refundId, correction: { reallocate: true } });
     if (schedule.chance(0.4)) actions.push(drawOrderChange(schedule, "correct", number, order));
-    if (getsReversals(number) && schedule.chance(0.4))
-      actions.push(
-        drawOrderChange(schedule, "reverse", number, order),
-        drawOrderChange(schedule, "refund", number, order),
-      );
   }
   // Every third change names the revision that the round began with. Others of the round may overtake it.
   return withOneWayOfShipping(actions).map((action, i) =>
@@ -256,8 +249,6 @@ function drawOrderChange(
       };
     case "correct":
       return drawCorrection(schedule, number, order);
-    case "reverse":
-      return { kind, number, refundId: schedule.between(1, order.till.refunds.length) };
     case "cancel":
       return { kind, number, mark: schedule.pick(marks) };
     case "edit": {

@@ -105,7 +105,6 @@ export type OrderAction = { readonly number: number; readonly ifRevision?: numbe
   | { kind: "exchange"; back: Return; basket: Basket; offer?: string }
   | { kind: "refund"; refundMinor: number; target: RefundTarget; mark: PaymentMark }
   | { kind: "correct"; refundId: number; correction: Correction }
-  | { kind: "reverse"; refundId: number }
   | { kind: "cancel"; mark: PaymentMark }
   | { kind: "edit"; metadata: Readonly<Record<string, string | null>> }
 >;
@@ -148,7 +147,6 @@ interface ReplyRefund {
   readonly breakdown: Breakdown;
   readonly paidElsewhere?: true;
   readonly reversedAt?: string;
-  readonly owedMinor?: number;
   readonly freedBy?: number;
 }
 
@@ -169,7 +167,6 @@ export interface ReplyData {
   readonly refundId?: number;
   readonly refundBreakdown?: Breakdown;
   readonly refundPaidElsewhere?: true;
-  readonly refundOwedMinor?: number;
   readonly refundReversedAt?: string;
   readonly paidElsewhereMinor?: number;
   readonly returnableMinor?: readonly number[];

@@ -63,9 +63,7 @@ export function checkRefunds(order: Order, shown: ReplyData): void {
   checkWithinReceipt(order, shown);
   checkNothingIsWithheld(order, shown);
   order.till.shown = shown;
-  const reversed = order.till.refunds.filter(({ state }) => state === "reversed");
-  const debts = reversed.map((refund) => order.till.debtOf(refund) ?? 0);
-  assertMatchesModel(`the debt of order ${shown.number}`, shown.owedMinor ?? 0, sum(debts));
+  assertMatchesModel(`the debt of order ${shown.number}`, shown.owedMinor, undefined);
 }
 
 /** The order lists exactly the accepted refunds, with their marks. A breakdown adds up, and never changes. */
@@ -100,11 +98,11 @@ function checkEachIsListedOnce({ till }: Order, shown: ReplyData): void {
 
 /** A new refund takes from other parts only when its own is used up. It gives back taxes at the rates of its lines. */
 function checkTakenFromItsPart(order: Order, shown: ReplyData, refund: Refund): void {
-  const { basket, till } = order;
+  const { basket } = order;
   const what = `refund ${refund.id} of order ${shown.number}`;
   const breakdown = present(refund.breakdown, what);
   const taken = moneyByPart(basket, breakdown);
-  const { target: { of, line } = {}, lines: returned }: Partial<Refund> = till.hasReversal ? {} : refund;
+  const { target: { of, line } = {}, lines: returned } = refund;
   const ownLines = line !== undefined && returnable(order, shown, line) > 0 ? [line] : returned;
   if (ownLines) assertMatchesModel(`the goods of ${what}`, taken.goods, refund.amountMinor);
   if (of && unrefunded(order, (each) => moneyByPart(basket, each)[of]) > 0)
@@ -147,7 +145,6 @@ function checkWithinReceipt(order: Order, { number }: ReplyData): void {
  */
 function checkNothingIsWithheld(order: Order, shown: ReplyData): void {
   const { basket, till } = order;
-  if (till.hasReversal) return;
   const lines = [...basket.lines.keys()];
   for (const line of lines)
     assertBetween(
@@ -167,23 +164,20 @@ function checkNothingIsWithheld(order: Order, shown: ReplyData): void {
 }
 
 /**
- * A return refunds its units' share of what the order's page has promised. After a reversal, that includes the lines' debts,
- * which only a return without `paidElsewhere` pays. Call this before the units are marked as returned.
+ * A return refunds its units' share of what the order's page has promised. Call this before the units are marked as
+ * returned.
  */
 export function checkDefaultRefund(
   order: Order,
   lines: readonly LineUnits[],
-  { amountMinor, mark }: Pick<Refund, "amountMinor" | "mark">,
+  { amountMinor }: Pick<Refund, "amountMinor">,
 ): void {
-  const { shown, hasReversal } = order.till;
+  const { shown } = order.till;
   if (shown === undefined) return;
   const share = sum(
     lines.map(
       ({ line, quantity }) => (returnable(order, shown, line) * quantity) / order.keptUnits(line).length,
     ),
   );
-  const paysDebts = hasReversal && mark.paidElsewhere === undefined;
-  const least = paysDebts ? share : share - (shown.owedMinor ?? 0);
-  const most = paysDebts ? sum(lines.map(({ line }) => returnable(order, shown, line))) : share;
-  assertBetween(`the refund for a return of order ${shown.number}`, amountMinor, least, most, lines.length);
+  assertBetween(`the refund for a return of order ${shown.number}`, amountMinor, share, share, lines.length);
 }

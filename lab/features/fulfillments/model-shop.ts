@@ -110,10 +110,7 @@ export class ShopModel {
         effect === undefined ||
         answer === "max-quantity-exceeded" ||
         // A delayed copy of a delivery's request can lock the items in a later round.
-        (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind)) ||
-        (answer === "already-reversed" &&
-          action.kind === "correct" &&
-          this.orders.get(action.number)?.till.isDebtUnknown(action.refundId) === true);
+        (answer === "import-in-progress" && ["count", "deliver"].includes(action.kind));
       assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
       return;
     }
@@ -273,8 +270,7 @@ export class ShopModel {
 
   #planOrderAction(action: OrderAction): ModelUpdate {
     const order = present(this.orders.get(action.number), "a changed order");
-    if (order.isCancelled && !["edit", "refund", "correct", "reverse"].includes(action.kind))
-      return undefined;
+    if (order.isCancelled && !["edit", "refund", "correct"].includes(action.kind)) return undefined;
     switch (action.kind) {
       case "ship":
         return this.#planShipment(order, action);
@@ -304,10 +300,6 @@ export class ShopModel {
         const old = order.till.refunds[action.refundId - 1];
         if (old === undefined || !order.till.canCorrect(old, action.correction)) return undefined;
         return (shown) => order.till.correct(old, action.correction, shown);
-      }
-      case "reverse": {
-        const refund = order.till.refunds[action.refundId - 1];
-        return refund?.state === "paid" ? () => order.till.reverse(refund) : undefined;
       }
       case "edit":
         return () => {

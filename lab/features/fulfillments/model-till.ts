@@ -22,8 +22,8 @@ export interface Refund {
   readonly target?: RefundTarget | undefined;
   /** For a return whose amount the market chose: the returned lines. */
   readonly lines?: readonly number[] | undefined;
-  /** A reversed refund is `settled` once a cancellation has paid its debt. `credited` is the credit of an exchange. */
-  state: "paid" | "credited" | "reversed" | "settled" | "corrected";
+  /** `credited` is the credit of an exchange. */
+  state: "paid" | "credited" | "corrected";
   /** Whether units were returned or cancelled after this refund, or after the one that it corrects. */
   precedesReturn?: boolean | undefined;
   /** The breakdown that the market showed first. */
@@ -42,8 +42,6 @@ export class Till {
   readonly payouts: Payout[] = [];
   /** The order as the market last showed it. An exchange outdates it, and answers with the new order instead. */
   shown: ReplyData | undefined;
-  /** Whether `refunds/reverse` was used, so that any later refund may pay a debt. */
-  hasReversal = false;
   /** Whether staff have chosen the amount for returned or cancelled units, as with a restocking fee. */
   hasChosenAmount = false;
   /** The refunds that the reply to the last correction advised to allocate anew. */
@@ -75,54 +73,25 @@ export class Till {
   }
 
   cancel(mark: PaymentMark): void {
-    for (const refund of this.refunds) if (refund.state === "reversed") refund.state = "settled";
     this.refundUnits({ amountMinor: this.balanceMinor, mark, state: "paid" });
   }
 
-  reverse(refund: Refund): void {
-    refund.state = "reversed";
-    this.hasReversal = true;
-    this.payouts.push([refund.id, refund.mark.paidElsewhere ? 0 : 0 - refund.amountMinor]);
-  }
-
-  /** Whether the refund is reversed, and no reply has told if the order still has a debt for a correction to settle. */
-  isDebtUnknown(refundId: number): boolean {
-    return this.refunds[refundId - 1]?.state === "reversed" && this.shown === undefined;
-  }
-
-  /** What the order's page shows as owed for a refund. */
-  debtOf({ id }: Refund): number | undefined {
-    const { returns = [], refunds = [], refundId, refundOwedMinor } = this.shown ?? {};
-    return id === refundId
-      ? refundOwedMinor
-      : [...returns, ...refunds].find((each) => each.refundId === id)?.owedMinor;
-  }
-
   canCorrect(old: Refund, { refundMinor = 0 }: Correction): boolean {
-    if (old.state === "paid") return refundMinor <= this.balanceMinor + old.amountMinor;
-    const isOwed = old.state === "reversed" && this.debtOf(old) !== undefined;
-    return (isOwed || this.isDebtUnknown(old.id)) && refundMinor <= this.balanceMinor;
+    return old.state === "paid" && refundMinor <= this.balanceMinor + old.amountMinor;
   }
 
   /** `reply` tells how much the correction has freed. */
   correct(old: Refund, correction: Correction, reply: ReplyData): void {
-    const debt = this.isDebtUnknown(old.id)
-      ? reply.refunds?.find(({ refundId }) => refundId > this.refunds.length)?.refundMinor
-      : this.debtOf(old);
     const {
-      refundMinor: amountMinor = debt ?? old.amountMinor,
+      refundMinor: amountMinor = old.amountMinor,
       paidElsewhere = isPaidElsewhere(old),
       target = old.target,
       freedPaidElsewhere = false,
       reallocate = false,
     } = correction;
-    const stood = old.state === "paid";
     const isSame =
-      stood &&
-      amountMinor === old.amountMinor &&
-      target?.of === old.target?.of &&
-      target?.line === old.target?.line;
-    if (stood) this.payouts.push([old.id, isPaidElsewhere(old) ? 0 : 0 - old.amountMinor]);
+      amountMinor === old.amountMinor && target?.of === old.target?.of && target?.line === old.target?.line;
+    this.payouts.push([old.id, isPaidElsewhere(old) ? 0 : 0 - old.amountMinor]);
     old.state = "corrected";
     this.hasChosenAmount ||= target === undefined && !isSame;
     const kept = isSame ? old : { precedesReturn: old.precedesReturn };
@@ -131,14 +100,12 @@ export class Till {
     this.misallocated = reply.misallocated?.map(({ refundId }) => refundId) ?? [];
     this.refund(
       { ...kept, ...anew, amountMinor, target, mark: { paidElsewhere }, state: "paid" },
-      amountMinor > 0 || !stood,
+      amountMinor > 0,
     );
     const freed = reply.refunds?.find(({ freedBy }) => freedBy === this.refunds.length);
     if (freed === undefined) return;
     assert(
-      (!isSame || reallocate) &&
-        freed.refundMinor <= old.amountMinor &&
-        (old.precedesReturn || this.hasReversal),
+      (!isSame || reallocate) && freed.refundMinor <= old.amountMinor && old.precedesReturn === true,
       `correcting refund ${old.id} of order ${reply.number} has freed ${freed.refundMinor}, which no return had lacked`,
     );
     this.refund({

@@ -146,12 +146,6 @@ const paymentMutants: MutantTable = {
     from: "refundsFollowBalances ? leftMinor : paidMinor",
     to: "paidMinor",
   },
-  "refund-reversed-twice": {
-    rule: "a refund is reversed at most once",
-    file: "features/orders/amendments.ts",
-    from: "refundSteps(state).findLast(",
-    to: "refundSteps(state).find(",
-  },
   "return-refunds-too-much": {
     rule: "refunds never exceed the payment",
     file: "features/orders/returns.ts",

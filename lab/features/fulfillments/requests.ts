@@ -94,8 +94,6 @@ function unconditionalRequest(clients: Clients, action: Action): Request {
         ...part,
       });
     }
-    case "reverse":
-      return jsonRequest("POST", `/orders/${action.number}/refunds/reverse`, { refundId: action.refundId });
     case "cancel":
       return jsonRequest("POST", `/orders/${action.number}/cancel`, action.mark);
     case "edit":

@@ -42,7 +42,6 @@ const situations: Readonly<Record<string, string>> = {
   exchange: "units were exchanged",
   refund: "money was refunded without goods",
   correct: "a refund was corrected",
-  reverse: "a refund was reversed",
   cancel: "a cancellation refunded the rest",
   edit: "an order's metadata was changed",
   "customer-limit": "a limit that covers bundles refused a basket",

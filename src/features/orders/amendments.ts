@@ -128,6 +128,7 @@ export const namedRefundRefusals = [
   tooManyEvents,
 ] as const;
 
+/** No route submits this command. Stored logs contain it, and a restore carries their reversals over with it. */
 const reverseRefund = command({
   ...eventCommandDefaults,
   kind: "reverse-refund",

@@ -33,12 +33,6 @@ test("questions can be answered in any order, but changing an answer drops the l
   assert.deepEqual(shown(withParameter(answered, "column", "sku=Code")), ["quantity=A"]);
 });
 
-test("the choices in a reply of an older version are a question too", () => {
-  assert.deepEqual(shown(withAskedQuestions(none, [{ choices: [{ answer: "rows=add", label: "add" }] }])), [
-    "rows",
-  ]);
-});
-
 test("a parameter replaces only the one that decided the same", () => {
   const after = (...steps: readonly (readonly [string, string?])[]) =>
     steps.reduce((all, step) => withParameter(all, ...step), none).parameters.map((each) => each.join(" "));

@@ -18,10 +18,7 @@ export interface Remedy {
   readonly units?: number;
 }
 
-/**
- * A problem or a warning about the file. A server of Bazaar 0.9 or older sends `choices` in place of `remedies`, and
- * sends no `text`.
- */
+/** A problem or a warning about the file. */
 export interface Finding {
   readonly line?: number | undefined;
   readonly code?: string;
@@ -35,7 +32,6 @@ export interface Finding {
   /** Headings of the file, from which the user may choose a column. */
   readonly headings?: readonly string[];
   readonly remedies?: readonly Remedy[];
-  readonly choices?: readonly { readonly answer: string; readonly label: string; readonly units?: number }[];
 }
 
 export interface Question extends Finding {
@@ -63,9 +59,8 @@ export function findingText({ code, facts = {}, text, problem, warning }: Findin
  * Returns the possible answers to a finding, or an empty list if the finding is not a question. An answer is a remedy
  * that sets the parameter `answer` to a value such as `quantity=Ship Qty`. The part before `=` names the question.
  */
-export const answersOf = ({ remedies, choices = [] }: Finding): readonly Remedy[] =>
-  remedies?.filter(({ parameter }) => parameter === "answer") ??
-  choices.map(({ answer, ...choice }) => ({ ...choice, parameter: "answer", value: answer }));
+export const answersOf = ({ remedies = [] }: Finding): readonly Remedy[] =>
+  remedies.filter(({ parameter }) => parameter === "answer");
 
 /**
  * Names what a parameter decides, so that a new value replaces only the value about the same subject. For example,

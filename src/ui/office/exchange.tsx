@@ -5,7 +5,7 @@ import { balanceAfterExchange, handOverProblem, previewSentence } from "./balanc
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
-import { type Api, hasConnectorRules, type OrderProps, useApiGet, useOffice } from "./office.ts";
+import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
 import { sharedPaymentWarning, stateNewPayment, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
@@ -48,15 +48,13 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
           options={[["", "any location"], ...options]}
         />
       )}
-      {hasConnectorRules({ caller }) && (
-        <Field
-          label="Difference paid"
-          name="paid"
-          options={differenceOptions}
-          hint="Needed if the new items cost more, or if you hand over cash. Choose “not yet” until the money has arrived."
-        />
-      )}
-      {(values.paid === "provider" || !hasConnectorRules({ caller })) && (
+      <Field
+        label="Difference paid"
+        name="paid"
+        options={differenceOptions}
+        hint="Needed if the new items cost more, or if you hand over cash. Choose “not yet” until the money has arrived."
+      />
+      {values.paid === "provider" && (
         <Field label="Payment's id" name="reference" hint="If the new items cost more" />
       )}
       <Field label="Another customer" name="customer" hint="Only if the new items are for somebody else" />

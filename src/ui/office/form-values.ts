@@ -20,7 +20,7 @@ export const noteFromForm = ({ note }: FormValues): { readonly note?: string } =
 export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
 
-/** The form lacks this field while the market's rules do not know it. */
+/** The forms for exchanges and for sell orders lack this field. */
 export const markFromForm = ({ paidElsewhere }: FormValues): { readonly paidElsewhere?: boolean } =>
   paidElsewhere === undefined ? {} : { paidElsewhere: paidElsewhere === "on" };
 

@@ -220,15 +220,8 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
   const { request, may, caller } = useOffice();
   const loaded = useApiGet<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
-  const run = async ({ product = "", options = "" }: FormValues, edited: FormValues): Promise<string> => {
-    // Rules before version 13 require a variant's `product` and `options` together, so send both if either was edited.
-    const variant = (edited.product ?? edited.options) !== undefined &&
-      product !== "" && { product, options };
-    const { data } = await request<Item>(
-      "PATCH",
-      `items/${id}`,
-      itemChangeBody({ ...edited, ...variant }, caller.decimals),
-    );
+  const run = async (_: FormValues, edited: FormValues): Promise<string> => {
+    const { data } = await request<Item>("PATCH", `items/${id}`, itemChangeBody(edited, caller.decimals));
     const missesOrders = edited.requiresShipping && data.unitsSold;
     return `${data.name} is saved.${missesOrders ? ' Its earlier orders do not appear under "To ship".' : ""}`;
   };

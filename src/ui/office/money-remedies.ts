@@ -117,7 +117,7 @@ function planPayment({ paid, reference, amountMinor }: NewPayment, purchase: Pur
       return refused(
         `#${order} already has a payment, and a second can be added only if both are cash or bank transfers. Collect all that is open, then settle by hand.`,
       );
-    // Older rules know no amounts, and can still record a whole charge.
+    // A payment without an amount covers the whole charge.
     const isWholeCharge = payment.paid === "unpaid" && partMinor === payment.amountMinor;
     const body = {
       paid,

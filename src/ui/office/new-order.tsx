@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { previewSentence } from "./balance-preview.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
-import { type Api, hasConnectorRules, type Office, type Order, useApiGet, useOffice } from "./office.ts";
+import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
 import { PaidFields, sharedPaymentWarning, stateNewPayment } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import {
@@ -79,7 +79,7 @@ export function NewOrderDialog(): JSX.Element {
         hint="Your shop's id for the buyer. Leave it empty for a guest."
       />
       <Field label="Address" name="address" type="lines" />
-      {hasConnectorRules(office) ? <PaidFields /> : <Field label="Payment's id" name="reference" />}
+      <PaidFields />
       <CounterFields />
     </DialogButton>
   );

@@ -5,7 +5,6 @@
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
 import { present } from "../../lib/assert.ts";
-import { connectorsSince } from "../../market/versions.ts";
 import type { ApiError } from "../model/error-message.ts";
 import { userFacingErrorMessage } from "../model/error-message.ts";
 import type { Finding } from "../model/file-choices.ts";
@@ -80,10 +79,6 @@ export interface Office extends OfficeNavigation, MarketApi {
 export const OfficeContext = createContext<Office | undefined>(undefined);
 
 export const useOffice = (): Office => present(useContext(OfficeContext), "the office");
-
-/** Whether the market has adopted the rules with preconditions, reallocations, and statements about payments. */
-export const hasConnectorRules = ({ caller: { rules = 0 } }: Pick<Office, "caller">): boolean =>
-  rules >= connectorsSince;
 
 /** Appends query parameters to a path, and omits empty values. */
 export function withQuery(

@@ -10,7 +10,6 @@ import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-need
 import { chargeOf, checkPaymentAmount, remedyCaution } from "./money-remedies.ts";
 import {
   type Api,
-  hasConnectorRules,
   type Office,
   type Order,
   type OrderProps,
@@ -133,7 +132,7 @@ export function PaymentDialog({
   const office = useOffice();
   const { money, request, caller } = office;
   const payment = purchase.payments?.find((each) => each.order === order.number);
-  if (payment === undefined || !hasConnectorRules(office)) return false;
+  if (payment === undefined) return false;
   const chargedMinor = chargeOf(order);
   const review = async ({ paid, reference, amount, ...values }: FormValues): Promise<PreparedChange> => {
     const amountMinor = amount ? parseAmountField("payment", amount, caller.decimals) : chargedMinor;
@@ -193,7 +192,7 @@ export function PaymentDialog({
 /** `refusal` says why another remedy was refused. It names what to pay, so it is repeated after saving. */
 export function SettleByHandDialog(
   props: PurchaseProps & Readonly<{ isQuiet?: boolean; refusal?: string }>,
-): JSX.Element | false {
+): JSX.Element {
   const { order, purchase, isQuiet = false, refusal } = props;
   const { version, orders, payout } = purchase;
   const office = useOffice();
@@ -205,31 +204,29 @@ export function SettleByHandDialog(
     return `The money of order #${orders.join(", #")} is settled by hand.${refusal ? ` The advice was: ${refusal}` : ""}`;
   };
   return (
-    hasConnectorRules(office) && (
-      <DialogButton label="Settle by hand" submit="Settle for good" isQuiet={isQuiet} run={run}>
-        {payout?.reason === "transferring" && (
-          <p role="alert">
-            A transfer is under way, and this does not stop it. Look in your provider's dashboard before you
-            pay.
-          </p>
-        )}
-        <p>
-          <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>{" "}
-          {remedyCaution("pay-another-way", purchase)}
+    <DialogButton label="Settle by hand" submit="Settle for good" isQuiet={isQuiet} run={run}>
+      {payout?.reason === "transferring" && (
+        <p role="alert">
+          A transfer is under way, and this does not stop it. Look in your provider's dashboard before you
+          pay.
         </p>
-        <p>
-          This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
-          <strong>No payout program will ever pay for this purchase</strong>, so you must pay later refunds
-          yourself. This cannot be undone.
-        </p>
-        <p>
-          Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
-          for any money that the buyer keeps. The cash book lists this settlement with its debt, but not what
-          you then pay or collect, so enter that in your own books.
-        </p>
-        <NoteField />
-      </DialogButton>
-    )
+      )}
+      <p>
+        <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>{" "}
+        {remedyCaution("pay-another-way", purchase)}
+      </p>
+      <p>
+        This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
+        <strong>No payout program will ever pay for this purchase</strong>, so you must pay later refunds
+        yourself. This cannot be undone.
+      </p>
+      <p>
+        Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
+        for any money that the buyer keeps. The cash book lists this settlement with its debt, but not what
+        you then pay or collect, so enter that in your own books.
+      </p>
+      <NoteField />
+    </DialogButton>
   );
 }
 

@@ -4,7 +4,6 @@ import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
-import { allocationsSince } from "../../market/versions.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import type { Api } from "./office.ts";
@@ -28,8 +27,8 @@ const prices = {
   XL: 23_800,
 };
 
-async function openShop(t: TestContext, rules?: number): Promise<Shop> {
-  const shop = await officeFor(t, rules);
+async function openShop(t: TestContext): Promise<Shop> {
+  const shop = await officeFor(t);
   for (const [name, priceMinor] of Object.entries(prices)) {
     const variant = name.length < 3 && { product: "Shirt", options: { size: name } };
     await shop.add(name, { priceMinor, quantity: 5_000, ...variant });
@@ -159,7 +158,7 @@ test("a review promises no shelf to a download, and notices a chargeback that is
   assert.equal(await isUsed(), false);
   await shop.ok("POST /orders/0/refunds", chargeback);
   assert.equal(await isUsed(), true);
-  await shop.ok("POST /orders/0/refunds/reverse", { refundId: 1 });
+  await shop.reverse(1);
   assert.equal(await isUsed(), false);
 });
 
@@ -254,9 +253,7 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
     const kind = pick([
       ...(lines.length > 0 ? (["return", "return", "exchange"] as const) : []),
       ...(left > 0 ? (["refund", "refund"] as const) : []),
-      ...(reversible.length > 0
-        ? (["reversal", shop.caller.rules === 10 ? "reversal" : "correction"] as const)
-        : []),
+      ...(reversible.length > 0 ? (["reversal", "correction"] as const) : []),
       ...(!order.cancelledAt && random() < 0.3 ? (["cancellation"] as const) : []),
     ]);
     if (kind === undefined) return;
@@ -274,7 +271,7 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
       cancellation: {},
     }[kind];
     if (kind === "reversal") {
-      order = await shop.ok(`POST /orders/${number}/refunds/reverse`, asked);
+      order = await shop.reverse(refundId, number);
       return void seen.add(kind);
     }
     const note = `${kind} in the history of seed ${seed}`;
@@ -296,37 +293,15 @@ async function drawOrder(shop: Shop, seed: number, seen: Set<string>): Promise<(
   };
 }
 
-for (const rules of [10, undefined])
-  test(`in drawn histories under ${rules ? `rules ${rules}` : "the newest rules"}, what the preview showed is what was recorded`, async (t) => {
-    const [shop, seen] = [await openShop(t, rules), new Set<string>()];
-    const kinds = [
-      "cancellation",
-      ...(rules ? [] : ["correction"]),
-      "exchange",
-      "refund",
-      "return",
-      "reversal",
-    ];
-    // Some seeds need more orders until each kind of change has been drawn.
-    for (let i = 0; i < (seen.size < kinds.length ? 200 : byDepth(2, 6, 200)); i++) {
-      const change = await drawOrder(shop, testSeed + i, seen);
-      for (let step = 0; step < 8; step++) await change();
-    }
-    assert.deepEqual([...seen].sort(), kinds);
-  });
-
-test("across an upgrade of the rules, what the preview showed is what was recorded", async (t) => {
-  const [shop, seen] = [await openShop(t, 10), new Set<string>()];
-  const orders: (() => Promise<void>)[] = [];
-  for (let i = 0; i < byDepth(4, 10, 200); i++) orders.push(await drawOrder(shop, testSeed + i, seen));
-  for (let step = 0; step < 8; step++) {
-    if (step === 3) {
-      await shop.upgrade();
-      Object.assign(shop.caller, { rules: allocationsSince });
-    }
-    for (const change of orders) await change();
+test("in drawn histories, what the preview showed is what was recorded", async (t) => {
+  const [shop, seen] = [await openShop(t), new Set<string>()];
+  const kinds = ["cancellation", "correction", "exchange", "refund", "return", "reversal"];
+  // Some seeds need more orders until each kind of change has been drawn.
+  for (let i = 0; i < (seen.size < kinds.length ? 200 : byDepth(2, 6, 200)); i++) {
+    const change = await drawOrder(shop, testSeed + i, seen);
+    for (let step = 0; step < 8; step++) await change();
   }
-  assert.ok(seen.has("reversal"));
+  assert.deepEqual([...seen].sort(), kinds);
 });
 
 test("an exchange at an equal price costs nothing, however the amounts were rounded", async (t) => {

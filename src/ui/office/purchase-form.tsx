@@ -36,7 +36,7 @@ export function useFormValues(): FormValues {
   return JSON.parse(values);
 }
 
-/** The taxes of the last year's orders. Undefined while loading, and if the key or the market's rules do not tell. */
+/** The taxes of the last year's orders. Undefined while loading, and if the key may not read reports. */
 function useTaxesInUse(): Taxes | undefined {
   const { request, may } = useOffice();
   return useAsyncData("taxes", async () => {

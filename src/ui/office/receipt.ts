@@ -84,6 +84,5 @@ export function periodReceipt(total: Api["SalesReport"]["total"]): readonly Rece
     ["Taxes, less those refunded", netSales(total) - netMinor],
     ["Net sales", netSales(total), "total"],
   ];
-  // A market whose rules are older than version 10 reports no taxes, so its net sales are unknown.
-  return rows.slice(0, total.taxes ? undefined : -2).filter(([, minor, kind]) => minor !== 0 || kind);
+  return rows.filter(([, minor, kind]) => minor !== 0 || kind);
 }

@@ -7,7 +7,6 @@ import {
   sum,
 } from "../../market/money/allocation/line-shares.ts";
 import { paymentParts } from "../../market/money/allocation/payment-parts.ts";
-import { integritySince } from "../../market/versions.ts";
 import type { Api, Office, Order } from "./office.ts";
 
 export type RefundRow = Partial<Api["OrderReturn"] & Api["OrderRefund"]> &
@@ -97,7 +96,7 @@ function otherPartsTaken(before: Order, after: Order, { of, line, lines }: Refun
 
 /** Reads the order afresh, and returns the request that records the result. Throws an error to show to the user. */
 export async function previewRefund(
-  { request, money, caller: { rules = 0 } }: Pick<Office, "request" | "money" | "caller">,
+  { request, money }: Pick<Office, "request" | "money">,
   number: number,
   kind: RefundAction,
   asked: RefundRequest,
@@ -124,7 +123,7 @@ export async function previewRefund(
     // A return names its amount, so that it records the one that was shown.
     body: {
       ...asked,
-      ...(kind === "return" && rules >= integritySince && { refundMinor: recorded.refundMinor }),
+      ...(kind === "return" && { refundMinor: recorded.refundMinor }),
     },
     order,
     balance: after.balance,

@@ -1,6 +1,5 @@
 /** The dialogs that record and correct a refund, and the list of an order's refunds. */
 import type { JSX } from "preact";
-import { allocationsSince } from "../../market/versions.ts";
 import { Section } from "../shared/parts.tsx";
 import { formatDateTime } from "./days.ts";
 import {
@@ -11,22 +10,16 @@ import {
   parseAmountField,
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { type Api, hasConnectorRules, type Office, type OrderProps, useOffice } from "./office.ts";
+import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
 import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
 import { reviewRefund } from "./review.tsx";
 
-const hasCorrections = ({ caller: { rules = 0 } }: Office): boolean => rules >= allocationsSince;
-
-export function PaidElsewhereField({ isSet }: { readonly isSet?: boolean | undefined }): JSX.Element | false {
+export function PaidElsewhereField({ isSet }: { readonly isSet?: boolean | undefined }): JSX.Element {
   const label =
     "Paid elsewhere: only if the buyer really got this money, as cash, a bank transfer or a chargeback";
-  return (
-    hasCorrections(useOffice()) && (
-      <Field label={label} name="paidElsewhere" type="checkbox" value={isSet ? "on" : ""} />
-    )
-  );
+  return <Field label={label} name="paidElsewhere" type="checkbox" value={isSet ? "on" : ""} />;
 }
 
 /** Asks what a refund applies to. The field's value is the request's `of` or `line`, and empty for the whole order. */
@@ -77,11 +70,7 @@ export function RefundDialog(
       />
       <PartField order={order} />
       <PaidElsewhereField />
-      <Field
-        label={hasCorrections(office) ? "Reference" : "Already paid as"}
-        name="reference"
-        hint="The id of the transfer or chargeback"
-      />
+      <Field label="Reference" name="reference" hint="The id of the transfer or chargeback" />
       <NoteField />
     </DialogButton>
   );
@@ -102,7 +91,7 @@ export function CorrectDialog({
   const { money, caller, may } = office;
   const { refundId, refundMinor, reversedAt, owedMinor, reference } = row;
   const isOpen = row.exchangedFor === undefined && (!reversedAt || owedMinor);
-  if (!isOpen || !may("checkout") || !hasCorrections(office)) return false;
+  if (!isOpen || !may("checkout")) return false;
   const rows = refundRows(order);
   const original = originalOf(rows, row);
   const review = (values: FormValues) => {
@@ -130,7 +119,7 @@ export function CorrectDialog({
         hint={reversedAt ? "What is still to be paid of this reversed refund" : "0 withdraws the refund"}
       />
       {original.kind === "refund" && !original.freedBy && <PartField order={order} row={row} />}
-      {hasConnectorRules(office) && rows.some(({ corrects }) => corrects) && (
+      {rows.some(({ corrects }) => corrects) && (
         <Field
           label="Allocate it anew: a wrong refund made it take from other parts"
           name="reallocate"

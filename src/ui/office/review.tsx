@@ -4,14 +4,7 @@ import type { JSX } from "preact";
 import { handOverProblem } from "./balance-preview.ts";
 import type { PreparedChange } from "./forms.tsx";
 import { balanceSentence } from "./money-needs.ts";
-import {
-  type Api,
-  hasConnectorRules,
-  type Office,
-  type Order,
-  RequestRefusedError,
-  useOffice,
-} from "./office.ts";
+import { type Api, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { breakdownRows } from "./receipt.ts";
 import {
@@ -100,7 +93,7 @@ export async function reviewRefund(
   message: string,
 ): Promise<PreparedChange> {
   const { balance, shown, save } = await prepare(office, () => previewRefund(office, number, kind, asked), {
-    isCheckedByMarket: hasConnectorRules(office),
+    isCheckedByMarket: true,
   });
   const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
   // A correction says what happened earlier, so today's balance cannot judge it.
@@ -125,7 +118,6 @@ export async function reviewRefund(
       advice.map((text) => <p class="failure">{text}</p>),
     ],
     async run() {
-      // Until the market has adopted rules 13, a change can still arrive between the last reading and this request.
       const recorded = recordedRefund(await save());
       const owed =
         type === "buy"

@@ -1,6 +1,5 @@
 /** Lets tests call the office's previews without a browser, against a front-end and the market's real rules. */
 import type { TestContext } from "node:test";
-import { allocationsSince } from "../../market/versions.ts";
 import { shopFor } from "../../processes/frontend/test-support/shop.test-support.ts";
 import type { FormValues } from "./form-values.ts";
 import { type Api, RequestRefusedError, type SendRequest } from "./office.ts";
@@ -16,13 +15,13 @@ export const taxValues = (of: number | "shipping", taxes: readonly TaxChoice[]):
     ]),
   );
 
-export async function officeFor(t: TestContext, rules: number = allocationsSince) {
-  const shop = await shopFor(t, { rules });
+export async function officeFor(t: TestContext) {
+  const shop = await shopFor(t);
   const request: SendRequest = async (method, path, body) => {
     const { data, error } = await shop.send(`${method} /api/-/${path}`, body);
     if (error) throw new RequestRefusedError(error);
     return { data, position: 0 };
   };
-  const caller = { decimals: 2, rules } as Api["Caller"];
+  const caller = { decimals: 2 } as Api["Caller"];
   return { ...shop, request, caller, money: (minor: number) => `${minor}` };
 }

@@ -2,7 +2,6 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
 import {
-  hasConnectorRules,
   type Office,
   OfficeContext,
   type Order,
@@ -14,8 +13,7 @@ import {
 type Shown = Pick<Order, "number" | "revision">;
 
 /** Adds the precondition to each change of this order, and to its dry run, unless it has its own. */
-export function requestAsShown({ request, caller }: Office, { number, revision = 0 }: Shown): SendRequest {
-  if (!hasConnectorRules({ caller })) return request;
+export function requestAsShown({ request }: Office, { number, revision = 0 }: Shown): SendRequest {
   const ownPath = new RegExp(`^(orders|to-ship)/${number}\\b`);
   return (method, path, body) =>
     request(method, path, body && ownPath.test(path) ? { ifRevision: revision, ...body } : body);

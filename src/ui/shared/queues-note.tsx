@@ -45,7 +45,7 @@ async function describeQueues({ actions, item, items }: QueuesProps): Promise<st
 
 /**
  * Shows whether the item is in a sale or has a waiting list. Failed requests are ignored, because the screen already
- * reports outages, and older markets lack these routes.
+ * reports outages.
  */
 export function QueuesNote(props: QueuesProps): JSX.Element | null {
   const { data = [] } = useAsyncData(props.item.name, () => describeQueues(props), refreshMs);

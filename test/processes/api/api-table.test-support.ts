@@ -360,7 +360,6 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     ofMissingOrder("POST", "/payment", { paid: "elsewhere" }),
     ofMissingOrder("POST", "/purchase/settle", { version: 1 }),
     ofMissingOrder("POST", "/purchase/outcome", { version: 1, outcome: "settled", amountMinor: 0 }),
-    ofMissingOrder("POST", "/refunds/reverse", { refundId: 1 }),
     ofMissingOrder("POST", "/fulfillments", {}),
     ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
     ofMissingOrder("POST", "/fulfillments/tracking", { id: 1, tracking: null }),

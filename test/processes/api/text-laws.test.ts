@@ -193,7 +193,7 @@ law(
         () => sendNote([customer], `PATCH /orders/${number}`, { metadata: { wrap: "yes" } }),
         async () => {
           await change("refunds", { refundMinor: 1 });
-          await change("refunds/reverse", { refundId: 2 });
+          await change("refunds/correct", { refundId: 2, refundMinor: 0 });
         },
         async () => {
           await change("fulfillments", { tracking: "A" });

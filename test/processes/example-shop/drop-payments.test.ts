@@ -140,7 +140,8 @@ test("the example shop turns every payment into one order or one refund", async 
       await refundInDashboard(session, 50);
       await operator.refundOrder(number, { refundMinor: 50 });
       await operator.refundOrder(number, { refundMinor: 70, reference: "du_chargeback" });
-      assert.equal((await operator.reverseRefund(number, { refundId: 1 })).kind, "changed");
+      const withdrawn = await operator.correctRefund(number, { refundId: 1, refundMinor: 0 });
+      assert.equal(withdrawn.kind, "refunded");
       await operator.refundOrder(number, { refundMinor: 100 });
       await operator.returnUnits(number, { lines });
       await act(session, "repeat");

@@ -1,12 +1,10 @@
-/** Staff refund and correct, while the example shop, its releases 0.6 to 0.8, and the manual's program pay through a mock of Stripe. */
+/** Staff refund and correct, while the example shop, that of 1.0, and the manual's program pay through a mock of Stripe. */
 import assert from "node:assert/strict";
-import { existsSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { netBalanceMinor } from "../../../examples/drop/demo/stand-in-session.ts";
-import { eventually } from "../../../lab/harness/wait.ts";
 import { startManualProgram, thisCheckout } from "../../payouts/manual-program.ts";
 import { checkOutRelease, needsRelease } from "../../payouts/old-release.ts";
-import { startDropShop, waitTimeoutMs } from "./drop-shop.test-support.ts";
+import { startDropShop } from "./drop-shop.test-support.ts";
 
 test("refunds are paid out once", async (t) => {
   const drop = await startDropShop(t);
@@ -41,9 +39,8 @@ test("refunds are paid out once", async (t) => {
           session.refunds.map(({ amount }) => amount),
           transfers,
         );
-        for (const { metadata } of await buyer.orders())
-          assert.match(metadata?.payout ?? "", drop.isReleased() ? note : /^$/);
-        if (!drop.isReleased()) assert.match(await needOf(number), note);
+        for (const { metadata } of await buyer.orders()) assert.equal(metadata?.payout, undefined);
+        assert.match(await needOf(number), note);
       },
     };
   }
@@ -196,133 +193,51 @@ test("refunds are paid out once", async (t) => {
     assertFollowsCorrections,
   );
 
-  for (const release of ["0.8", "0.7"] as const)
-    await t.test(`the example shop of ${release}, with its own client`, needsRelease(release), async () => {
-      await shop.stop("SIGKILL");
-      shop = await drop.startShop(checkOutRelease(t, release));
-      const order = await buy();
-      await order.refund(100, { of: "shipping", paidElsewhere: true });
-      await order.shows([]);
-      order.session.nextRefund = "failed";
-      await order.correct(1, { paidElsewhere: false });
-      await order.shows([100], /a transfer failed/);
-      order.session.nextRefund = "succeeded";
-      await refundInDashboard(order.session, 100);
-      await order.shows([100, 100]);
-      const dearer = await drop.exchange(order.number, 16_900);
-      await operator.setPayment(dearer, { paid: "unpaid" });
-      const difference = await order.buyer.openDifference(dearer);
-      await drop.pay(difference);
-      await operator.returnUnits(dearer, { lines });
-      await order.shows([100, 100, 14_900]);
-      assert.deepEqual(await drop.refunded(difference), [2_000]);
-      await assertFollowsCorrections();
-
-      const setOff = await buy();
-      const unpaid = await drop.exchange(setOff.number, 17_900);
-      await operator.setPayment(unpaid, { paid: "unpaid" });
-      await operator.refundOrder(unpaid, { refundMinor: 2_000 });
-      await operator.setPayment(unpaid, { paid: "elsewhere", amountMinor: 1_000 });
-      await setOff.shows([]);
-      await operator.refundOrder(unpaid, { refundMinor: 500 });
-      await setOff.shows([500]);
-    });
-
-  await t.test("today's shop replaces the notes of 0.7 by outcomes", needsRelease("0.7"), async () => {
+  await t.test("the example shop of 1.0, with its own client", needsRelease("1.0"), async () => {
+    await shop.stop("SIGKILL");
+    shop = await drop.startShop(checkOutRelease(t, "1.0"));
     const order = await buy();
+    await order.refund(100, { of: "shipping", paidElsewhere: true });
+    await order.shows([]);
     order.session.nextRefund = "failed";
-    await order.refund(490, { of: "shipping" });
-    await order.shows([490], /a transfer failed/);
-    await drop.exchange(order.number, 14_900);
-    await order.shows([490], /a transfer failed/);
-    await drop.caughtUp();
-    await shop.stop("SIGKILL");
-    const doneFile = drop.market.file("position.txt.notes-removed");
-    for (const file of [doneFile, drop.market.file("position.txt.payouts")]) rmSync(file);
-    shop = await drop.startShop();
-    await eventually("the removal", () => existsSync(doneFile), waitTimeoutMs);
-    await order.shows([490], /failed 490$/);
-  });
+    await order.correct(1, { paidElsewhere: false });
+    await order.shows([100], /failed 100$/);
+    order.session.nextRefund = "succeeded";
+    await refundInDashboard(order.session, 100);
+    await order.shows([100, 100]);
+    const dearer = await drop.exchange(order.number, 16_900);
+    await operator.setPayment(dearer, { paid: "unpaid" });
+    const difference = await order.buyer.openDifference(dearer);
+    await drop.pay(difference);
+    await operator.returnUnits(dearer, { lines });
+    await order.shows([100, 100, 14_900]);
+    assert.deepEqual(await drop.refunded(difference), [2_000]);
+    await assertFollowsCorrections();
 
-  await t.test("the example shop of 0.6, with its own client", needsRelease("0.6"), async (old) => {
-    await shop.stop("SIGKILL");
-    shop = await drop.startShop(checkOutRelease(t, "0.6"));
-
-    await old.test("pays corrected amounts, parts, returns and cancellations", async () => {
-      const order = await buy();
-      await order.refund(50, { reference: "ticket 7", paidElsewhere: false });
-      await order.shows([50]);
-      await order.correct(1, { refundMinor: 5_000, line: 0 });
-      await order.shows([50, 4_950]);
-      await order.correct(2, { refundMinor: 500 });
-      await order.takeBack({ refundMinor: 1_440 });
-      await order.shows([50, 4_950]);
-      await order.correct(4, { refundMinor: 14_400 });
-      await order.shows([50, 4_950, 9_900]);
-      await operator.cancelOrder(order.number);
-      await order.correct(3, { refundMinor: 0 });
-      await order.shows([50, 4_950, 9_900, 490]);
-    });
-
-    await old.test("skips a chargeback, and pays what winning it frees", async () => {
-      const order = await buy();
-      await order.refund(100, { reference: "du_2", paidElsewhere: true, line: 0 });
-      await order.correct(1, { refundMinor: 1_000 });
-      await order.takeBack();
-      await order.shows([13_900]);
-      await order.correct(2, { refundMinor: 0 });
-      await order.shows([13_900, 1_000]);
-    });
-
-    await old.test("does not repeat a failed transfer that staff have paid otherwise", async () => {
-      const order = await buy();
-      order.session.nextRefund = "failed";
-      await order.takeBack();
-      await order.shows([14_900]);
-      await order.correct(1, { paidElsewhere: true });
-      await order.refund(490);
-      await order.shows([14_900, 490]);
-    });
-
-    await old.test(
-      "pays any other refund that is marked as paid elsewhere, as the manual warns",
-      async () => {
-        const order = await buy();
-        await order.refund(100, { paidElsewhere: true, of: "shipping" });
-        await order.shows([100]);
-        await order.takeBack({ paidElsewhere: true });
-        await order.shows([100, 14_900]);
-        await operator.cancelOrder(order.number, { paidElsewhere: true });
-        await order.shows([100, 14_900, 390]);
-      },
-    );
+    const setOff = await buy();
+    const unpaid = await drop.exchange(setOff.number, 17_900);
+    await operator.setPayment(unpaid, { paid: "unpaid" });
+    await operator.refundOrder(unpaid, { refundMinor: 2_000 });
+    await operator.setPayment(unpaid, { paid: "elsewhere", amountMinor: 1_000 });
+    await setOff.shows([]);
+    await operator.refundOrder(unpaid, { refundMinor: 500 });
+    await setOff.shows([500]);
   });
 
   await t.test(
-    "the program in docs/payouts.md pays once, although it and that of 0.7 both read the whole feed",
+    "the program in docs/payouts.md pays once, although it and that of 1.0 both read the whole feed",
     async (part) => {
       const earlier = [...standIn.sessions.values()];
       const [plain, failing, disputed] = [await buy(), await buy(), await buy()];
       const balance = netBalanceMinor(earlier);
       await shop.stop("SIGKILL");
       standIn.refundRepliesByKey.clear();
-      const [recording, reading] = [
-        await operator.addKey({ name: "payouts", scopes: ["read", "checkout"] }),
-        await operator.addKey({ name: "old payouts", scopes: ["read"] }),
-      ];
-      assert.ok(recording.kind === "added" && reading.kind === "added");
+      const key = await operator.addKey({ name: "payouts", scopes: ["read", "checkout"] });
+      assert.ok(key.kind === "added");
       const programs = [
         thisCheckout,
-        needsRelease("0.7").skip ? thisCheckout : checkOutRelease(t, "0.7"),
-      ].map((checkout) =>
-        startManualProgram(
-          part,
-          checkout,
-          drop.market.url,
-          (checkout === thisCheckout ? recording : reading).secret,
-          standIn,
-        ),
-      );
+        needsRelease("1.0").skip ? thisCheckout : checkOutRelease(t, "1.0"),
+      ].map((checkout) => startManualProgram(part, checkout, drop.market.url, key.secret, standIn));
       const say = async (number: number, outcome: string, amount = 0): Promise<void> => {
         const line = new RegExp(`^${number} { outcome: '${outcome}', amountMinor: ${amount}\\b`, "m");
         for (const program of programs) await program.prints(line);

@@ -1,6 +1,6 @@
 /** A market and a mock of Stripe for the example shop, with what its buyers and staff do. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import type { Session } from "../../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../../examples/drop/demo/stripe-stand-in.ts";
@@ -31,8 +31,6 @@ export async function startDropShop(t: TestContext) {
   registerCleanup(t, () => standIn.close());
 
   let shop: Program;
-  /** Released shops pay in the same loop that sends their mails. */
-  let isReleased = false;
   const startShop = async (root?: URL) => {
     const program = startDropProgram(
       "shop/server.ts",
@@ -52,7 +50,7 @@ export async function startDropShop(t: TestContext) {
     );
     registerCleanup(t, () => program.stop("SIGKILL"));
     await program.says(/^ready/m);
-    [shop, isReleased] = [program, root !== undefined];
+    shop = program;
     return program;
   };
 
@@ -128,9 +126,11 @@ export async function startDropShop(t: TestContext) {
     const customer = `mark-${++marks}`;
     const { facts } = await operator.order({ name: "FishCo", quantity: 1, customer });
     await shop.says(new RegExp(`^mail to ${customer}:`, "m"));
-    const paidUntil = (): number => Number(readFileSync(market.file("position.txt.payouts"), "utf8"));
-    if (!isReleased)
-      await eventually("the payouts", () => paidUntil() >= Number(facts.position), waitTimeoutMs);
+    const paidUntil = (): number => {
+      const file = market.file("position.txt.payouts");
+      return existsSync(file) ? Number(readFileSync(file, "utf8")) : 0;
+    };
+    await eventually("the payouts", () => paidUntil() >= Number(facts.position), waitTimeoutMs);
   };
   const refunded = async ({ refunds }: Session) => {
     await caughtUp();
@@ -192,7 +192,6 @@ export async function startDropShop(t: TestContext) {
     act,
     assertEnds,
     startShop,
-    isReleased: () => isReleased,
     delivered,
   };
 }

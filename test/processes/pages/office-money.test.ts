@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../../scripts/test-seed.ts";
 import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
+import { shopFor, submitReversal } from "../../../src/processes/frontend/test-support/shop.test-support.ts";
 import {
   assertAccessible,
   collectPageErrors,
@@ -204,23 +205,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   });
 
   await t.test(
-    "under rules without revisions, a refund is not saved if its amounts have changed",
-    async (t) => {
-      const json = { data: { ...(await api("GET", "caller")), rules: 12 } };
-      await page.route("**/caller", (route) => route.fulfill({ json }));
-      t.after(() => page.unroute("**/caller"));
-      const number = await buy(["Poster"], []);
-      await open(`/orders/${number}`, "Cancel the order");
-      assert.match(await review(), /Refund€29\.00/);
-      await api("POST", `orders/${number}/refunds`, { refundMinor: 900 });
-      await press("Cancel the order");
-      await dialog.getByText("The amounts have changed").waitFor();
-      assert.match(await review(), /Refund€20\.00/);
-      assert.equal((await save("Cancel the order")).refundMinor, 2_000);
-    },
-  );
-
-  await t.test(
     "a change that overtakes the request refuses it, and a retry reports the current balance",
     async () => {
       const number = await buy(["Poster"], []);
@@ -340,29 +324,6 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await open(`/${order}`, action);
     for (const [label, text] of Object.entries(fields)) await field(label).fill(text);
   };
-
-  await t.test("5.00 for the wait leaves a reversed return's debt open, until it is settled", async () => {
-    const order = await buyWineAndOil();
-    await api("POST", `${order}/return`, { lines: [{ line: 0, quantity: 1 }] });
-    await api("POST", `${order}/refunds/reverse`, { refundId: 1 });
-    await enter(order, "Refund", { "Refund amount": "5" });
-    assert.match(await review(), /€89\.00 of a reversed refund stays open/);
-    assert.equal((await save("Refund")).owedMinor, 8_900);
-    assert.match(
-      (await page.getByRole("region", { name: "Unsettled money" }).textContent()) ?? "",
-      /You may owe €89\.00 from a reversed refund/,
-    );
-    await assertAccessible(page, "an open debt");
-    await page.goto(`${market.url}/office#/orders`);
-    await page.getByLabel("Reversed refund").selectOption("still owed");
-    await page.getByRole("main").getByRole("button", { name: "Search" }).click();
-    await page.getByRole("row").nth(2).waitFor({ state: "detached" });
-    await page.getByRole("row", { name: /reversed refund open/ }).waitFor();
-    await enter(order, "Correct refund 1", {});
-    assert.match(await review(), /€94\.00 in all is to be refunded/);
-    assert.equal((await save("Correct")).refundedMinor, 9_400);
-    assert.deepEqual(await api("GET", "orders?owed=true"), []);
-  });
 
   await t.test(
     "the provider's id on a corrected return does not change what a later return pays",
@@ -776,4 +737,48 @@ test("staff who make card refunds find each under Unsettled", { skip: skipWithou
   await page.getByText("Nothing is owed.").waitFor();
   await page.getByRole("link", { name: "Unsettled" }).click();
   await page.getByText("No refund is due").waitFor();
+});
+
+// No route reverses a refund, so this market runs in memory, where the test can apply the command.
+test("a refund of 5.00 leaves a reversed return's debt open, until staff settle it", {
+  skip: skipWithoutChromium,
+}, async (t) => {
+  const token = "the-token-of-the-operator";
+  const { world, ok } = await shopFor(t, { token });
+  const api = (request: string, body?: object) => ok(request, body, { authorization: `Bearer ${token}` });
+  await api("POST /stocks", { name: "Wine", priceMinor: 8_900, quantity: 9 });
+  for (let i = 0; i < 2; i++) await api("POST /orders", { name: "Wine", quantity: 2 });
+  await api("POST /orders/0/return", { lines: [{ line: 0, quantity: 1 }] });
+  submitReversal(world, 0, 1);
+  const browser = await launchChromium();
+  registerCleanup(t, () => browser.close());
+  const page = await browser.newPage({ locale: "en-US" });
+  page.setDefaultTimeout(25_000);
+  const dialog = page.getByRole("dialog");
+  const save = async (name: string, review: RegExp): Promise<void> => {
+    await dialog.getByRole("button", { name: "Review" }).click();
+    await dialog.getByText(review).first().waitFor();
+    await dialog.getByRole("button", { name, exact: true }).click();
+    await dialog.waitFor({ state: "hidden" });
+  };
+  await page.goto(`${world.url}/office#/orders/0`);
+  await page.getByLabel("Your key").fill(token);
+  await page.keyboard.press("Enter");
+  await page.getByRole("button", { name: "Refund", exact: true }).click();
+  await dialog.getByLabel("Refund amount").fill("5");
+  await save("Refund", /\$89\.00 of a reversed refund stays open/);
+  await page.getByText("You may owe $89.00 from a reversed refund").waitFor();
+  await assertAccessible(page, "an open debt");
+  await page.goto(`${world.url}/office#/orders`);
+  await page.getByLabel("Reversed refund").selectOption("still owed");
+  await page.getByRole("main").getByRole("button", { name: "Search" }).click();
+  await page.getByRole("row").nth(2).waitFor({ state: "detached" });
+  await page
+    .getByRole("row", { name: /reversed refund open/ })
+    .getByRole("link", { name: "#0" })
+    .click();
+  await page.getByRole("button", { name: "Correct refund 1", exact: true }).first().click();
+  await save("Correct", /\$94\.00/);
+  assert.equal((await api("GET /orders/0")).refundedMinor, 9_400);
+  assert.deepEqual(await api("GET /orders?owed=true"), []);
 });

@@ -179,7 +179,7 @@ test("the back office reads like the paper that it replaces", { skip: skipWithou
       const { number, at } = await api("orders", { lines, adjustments: drawAdjustments() });
       day = dayOf(at);
       await api(`orders/${number}/refunds`, { refundMinor: upTo(500) });
-      if (random() < 0.5) await api(`orders/${number}/refunds/reverse`, { refundId: 1 });
+      if (random() < 0.5) await api(`orders/${number}/refunds/correct`, { refundId: 1, refundMinor: 0 });
       const next = await api(`orders/${number}/exchange`, {
         return: [{ line: i % 2, quantity: 1 }],
         lines: [{ name: "Map", quantity: upTo(2) }],

@@ -357,10 +357,10 @@ test("only a loss of committed units gets the advice to write them off", async (
 });
 
 test("cancelling again after a reversed refund advises a correction", async (t) => {
-  const { ok, refused } = await teaShop(t);
+  const { ok, refused, reverse } = await teaShop(t);
   await ok("POST /orders", { name: "Tea", quantity: 1 });
   await ok("POST /orders/0/cancel");
-  await ok("POST /orders/0/refunds/reverse", { refundId: 1 });
+  await reverse(1);
   assert.match(
     (await refused("already-cancelled", "POST /orders/0/cancel")).message,
     /use `refunds\/correct`/,

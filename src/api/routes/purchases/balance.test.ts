@@ -17,6 +17,8 @@ async function openShop(t: TestContext, options = {}) {
   const shop = await shopFor(t, { definition, ...options });
   await shop.add("Tea", { priceMinor: 1, quantity: 1_000_000 });
   const read = (order: number): Promise<Purchase> => shop.ok(`GET /orders/${order}/purchase`);
+  const newestRefund = async (order: number): Promise<number> =>
+    (await shop.ok(`GET /orders/${order}`)).refunds.at(-1).refundId;
   let customers = 0;
 
   async function requestFor(order: number, [verb, ...words]: readonly string[]): Promise<[string, object]> {
@@ -33,13 +35,8 @@ async function openShop(t: TestContext, options = {}) {
       const lines = [{ name: "Tea", quantity: 50 + Number(amountMinor) }];
       return ["exchange", { return: [{ line: 0, quantity: 1 }], refundMinor: 50, lines, ...mark }];
     }
-    if (verb === "correct" || verb === "reverse") {
-      const { refundId } = (await shop.ok(`GET /orders/${order}`)).refunds.at(-1);
-      return [
-        `refunds/${verb}`,
-        { refundId, ...(verb === "correct" && { refundMinor: amountMinor, ...mark }) },
-      ];
-    }
+    if (verb === "correct")
+      return ["refunds/correct", { refundId: await newestRefund(order), refundMinor: amountMinor, ...mark }];
     const { version } = await read(order);
     if (verb === "settle") return ["purchase/settle", { version }];
     assert.equal(verb, "found");
@@ -58,6 +55,7 @@ async function openShop(t: TestContext, options = {}) {
     let newest = first;
     for (const step of history.split(", ")) {
       if (step === "erase") await shop.ok("POST /customers/forget", { customer, force: true });
+      else if (step === "reverse") await shop.reverse(await newestRefund(newest), newest);
       else {
         const order = step.startsWith("first ") ? first : newest;
         const [path, body] = await requestFor(order, step.replace("first ", "").split(" "));

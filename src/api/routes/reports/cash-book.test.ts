@@ -48,7 +48,7 @@ test("each payment, installment and correction counts on its own day, by its dif
 });
 
 test("chargebacks keep their reference through corrections, as text, until the customer is erased", async (t) => {
-  const { ok, buy, exported } = await openShop(t);
+  const { ok, reverse, buy, exported } = await openShop(t);
   await buy({ customer: "=ada", reference: "pi_1" });
   await ok("POST /orders/0/refunds", { refundMinor: 100 });
   await ok("POST /orders/0/refunds", {
@@ -60,7 +60,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   await ok("POST /orders/0/refunds/correct", { refundId: 2, refundMinor: 0 });
   await ok("POST /orders/0/refunds/correct", { refundId: 1, paidElsewhere: true });
   await ok("POST /orders/0/refunds", { refundMinor: 700, reference: "dp_2" });
-  await ok("POST /orders/0/refunds/reverse", { refundId: 5 });
+  await reverse(5);
 
   assert.deepEqual(await exported(), [
     "2026-12-30,refund,0,'=ada,-5,USD,'+dp_1,,,",

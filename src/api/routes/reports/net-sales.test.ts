@@ -154,7 +154,7 @@ async function trade(t: TestContext, seed: number, timeZone: string) {
     const reversible = between(0, sale.refunds.length - 1);
     const reversed = sale.refunds[reversible];
     if (action === "reverse" && reversed !== undefined) {
-      await shop.ok(`${path}/refunds/reverse`, { refundId: reversible + 1 });
+      await shop.reverse(reversible + 1, number);
       giveBack(
         sale,
         reversed.map(({ part, gross, tax }) => ({ part, gross: -gross, tax: -tax })),

@@ -21,7 +21,7 @@ export class KeptUnits {
   readonly ordered: number;
   readonly part: PaymentPart;
   before = 0;
-  /** What `refunds/reverse` has left owed for earlier returns (../legacy). The line's next return pays it. */
+  /** What a reversal has left owed for earlier returns (../legacy). The line's next return pays it. */
   owed = 0;
   /** What is left of the payment for all of these units. */
   balance: number;

@@ -1,5 +1,5 @@
 /**
- * `refunds/reverse` does not say why a refund is withdrawn. It opens a debt, and the amounts of later refunds decide
+ * The command `reverse-refund` does not say why a refund is withdrawn. It opens a debt, and the amounts of later refunds decide
  * which of them pay it. Released programs rely on these rules, so they must not change. Only an order that has such a
  * reversal uses this folder.
  */

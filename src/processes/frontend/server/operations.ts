@@ -265,6 +265,8 @@ const sampleResources = [...builtinMarkets.values()].map(({ resource }) => resou
 
 /** Points to this market's items if the path is that of another market's items, or else to a dialect or the manual. */
 function unknownPathAdvice(path: string, resource: string, ofDialect: string | undefined): string {
+  if (path.endsWith("/refunds/reverse"))
+    return 'To withdraw a refund, send its "refundId" and "refundMinor": 0 to POST /orders/{number}/refunds/correct.';
   const [, first = ""] = path.split("/");
   if (first === resource || ![...sampleResources, "items"].includes(first))
     return ofDialect ?? "See /openapi.json, or open / in a browser for the manual.";

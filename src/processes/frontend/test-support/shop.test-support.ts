@@ -6,10 +6,27 @@ import assert from "node:assert/strict";
 import { ServerResponse } from "node:http";
 import type { TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { startWorldForTest, until, type WorldOptions } from "./fake-world.test-support.ts";
+import { idempotencyKeyId } from "../../../app/fixture.test-support.ts";
+import { decodeReply, encodeCommand } from "../../../app/schema.ts";
+import { orderNumber } from "../../../lib/units.ts";
+import { startWorldForTest, until, type World, type WorldOptions } from "./fake-world.test-support.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
 type Json = any;
+
+/** Applies a reversal, which stored logs contain but no route submits. Returns the market's reply. */
+export function submitReversal({ market }: World, order: number, refundId: number) {
+  const id = idempotencyKeyId(1_000_000 + market.position);
+  const command = encodeCommand({ kind: "reverse-refund", id, order: orderNumber(order), refundId });
+  return decodeReply(market.submit([command]).replies[0] ?? assert.fail());
+}
+
+/** Reverses a refund, asserts that the market accepts that, and returns the order. */
+export async function reverseRefund(world: World, order: number, refundId: number): Promise<Json> {
+  const reply = submitReversal(world, order, refundId);
+  assert.notEqual(reply.kind, "refused", JSON.stringify(reply));
+  return (await world.get(`/orders/${order}`)).body.data;
+}
 
 export async function shopFor(t: TestContext, options?: WorldOptions) {
   const world = await startWorldForTest(t, options);
@@ -59,6 +76,7 @@ export async function shopFor(t: TestContext, options?: WorldOptions) {
         () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
       );
     },
+    reverse: (refundId: number, order = 0): Promise<Json> => reverseRefund(world, order, refundId),
     add: (name: string, fields: object): Promise<Json> =>
       ok("POST /stocks", { name, priceMinor: 100, ...fields }),
     /** Returns the available quantity of each named item. */

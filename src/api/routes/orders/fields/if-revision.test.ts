@@ -22,7 +22,6 @@ const actionsAt = (step: number): readonly (readonly [string, object, string?])[
   ["POST /orders/N/exchange", { return: unshipped, lines: [mug] }, "units-returned"],
   ["POST /orders/N/payment", { paid: "provider", reference: `pi_${step}` }, "payment-changed"],
   ["POST /orders/N/cancel", {}, "order-cancelled"],
-  ["POST /orders/N/refunds/reverse", { refundId: 2 }, "refund-reversed"],
 ];
 
 test("a request from an old page names what has changed, one from a current page acts, and repeats agree", async (t) => {

@@ -1,4 +1,4 @@
-/** The HTTP routes that amend an order: refunds without goods, their corrections and reversals, and changes of its metadata. */
+/** The HTTP routes that amend an order: refunds without goods, their corrections, and changes of its metadata. */
 
 import { eventsOfKindMax } from "../../../../features/orders/amendments.ts";
 import { refundableParts } from "../../../../market/tables/order-events.ts";
@@ -165,20 +165,6 @@ export const api = featureApi({
         });
       },
     }),
-    route("POST /orders/:number/refunds/reverse", {
-      ...orderRouteOptions,
-      summary:
-        "Withdraw a recorded refund without replacing it. Returned goods stay returned, so the shop may then owe the buyer money for them. To fix a wrong amount, use `POST /orders/{number}/refunds/correct` instead.",
-      body: annotate(object("a reversal", { refundId: integerIn(1), ...orderChangeFields }), {
-        title: "RefundReversal",
-        examples: [{ refundId: 1 }],
-      }),
-      changes: { commands: ["reverse-refund"], counter: orderChangeCounter },
-      handle(call) {
-        const { note, ...reversal } = call.body;
-        submit(call, { kind: "reverse-refund", order: call.parameter, ...reversal }, { note });
-      },
-    }),
   ],
   refusals: {
     "line-not-found": {
@@ -215,9 +201,9 @@ export const api = featureApi({
     "refund-exchanged": {
       status: 409,
       meaning:
-        "You cannot correct or reverse this refund, because its amount went towards the new goods of an exchange. Refund or cancel the exchange's new order instead.",
+        "You cannot correct this refund, because its amount went towards the new goods of an exchange. Refund or cancel the exchange's new order instead.",
       message: ({ order }) =>
-        `This refund was credited to order ${order}, so it cannot be corrected or reversed. Refund or cancel that order instead. If a restore has dropped it, place it again, or pay the buyer the credit by hand.`,
+        `This refund was credited to order ${order}, so it cannot be corrected. Refund or cancel that order instead. If a restore has dropped it, place it again, or pay the buyer the credit by hand.`,
     },
     "metadata-too-large": {
       status: 422,

@@ -31,8 +31,6 @@ async function shopWithOrder(t: TestContext, order: object, options = {}) {
       (await shop.ok(`POST /orders/${number}/refunds`, { refundMinor, ...target })).refunds.at(-1),
     takeBack: async (lines: readonly object[], fields = {}, number = 0) =>
       (await shop.ok(`POST /orders/${number}/return`, { lines, ...fields })).returns.at(-1),
-    reverse: (refundId: number, number = 0) =>
-      shop.ok(`POST /orders/${number}/refunds/reverse`, { refundId }),
   };
 }
 

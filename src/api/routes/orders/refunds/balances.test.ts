@@ -57,7 +57,8 @@ async function openShop(t: TestContext): Promise<Shop> {
 }
 
 /** Places a random order and changes it at random. Returns the names of the laws that it could check. */
-async function checkHistory({ ok }: Shop, seed: number): Promise<readonly string[]> {
+async function checkHistory(shop: Shop, seed: number): Promise<readonly string[]> {
+  const { ok } = shop;
   const random = seededRandom(seed);
   const between = (low: number, high: number): number => integerBetween(random, low, high);
   const pick = <T>(all: readonly T[]): T => all[between(0, all.length - 1)] as T;
@@ -100,9 +101,13 @@ async function checkHistory({ ok }: Shop, seed: number): Promise<readonly string
   /** Whether the books know the part of every refund that stands. */
   const isExact = (): boolean => standing().every(({ refundId }) => lineOfRefund.has(refundId));
 
-  /** Sends a change, checks what must always hold, and returns the newest refund. */
   const change = async (path: string, body: object): Promise<Refund> => {
     await ok(`POST /orders/${number}/${path}`, body);
+    return await check();
+  };
+
+  /** Checks what must always hold, and returns the newest refund. */
+  const check = async (): Promise<Refund> => {
     const order = await ok(`GET /orders/${number}`);
     const { refundId, refundMinor, refundBreakdown: breakdown, refundReversedAt: reversedAt } = order;
     const before = refunds;
@@ -192,7 +197,8 @@ async function checkHistory({ ok }: Shop, seed: number): Promise<readonly string
     const refund = pick(standing().filter((each) => each.exchangedFor === undefined && each.refundMinor > 0));
     if (refund === undefined) return;
     const { refundId, refundMinor, of, line, breakdown } = refund;
-    await change("refunds/reverse", { refundId });
+    await shop.reverse(refundId, number);
+    await check();
     if (random() < 0.3) return;
     const again = await change("refunds", { refundMinor, of, line });
     assert.deepEqual(again.breakdown, breakdown, "the same refund again has another breakdown");

@@ -19,7 +19,7 @@ const prices = { Cup: 1299, Box: 2777, Gift: 500 } as const;
 
 /** Opens a shop, and returns the function that places an order in it. */
 async function openShop(t: TestContext, options = {}) {
-  const { ok, add } = await shopFor(t, options);
+  const { ok, add, reverse } = await shopFor(t, options);
   for (const [name, priceMinor] of Object.entries(prices)) await add(name, { priceMinor, quantity: 5000 });
   return async (units: Record<string, number>, adjustments?: readonly object[]) => {
     const { number } = await ok("POST /orders", { ...bodyWithLines(units), adjustments });
@@ -31,7 +31,7 @@ async function openShop(t: TestContext, options = {}) {
       takeBack: async (lines: readonly object[], refundMinor?: number): Promise<Refund> =>
         (await post("return", { lines, refundMinor })).returns.at(-1),
       cancel: () => post("cancel", {}),
-      reverse: ({ refundId }: Refund) => post("refunds/reverse", { refundId }),
+      reverse: ({ refundId }: Refund) => reverse(refundId, number),
     };
   };
 }
@@ -446,11 +446,11 @@ test("a return that was paid in installments attracts no later correction", asyn
 });
 
 test("a return under rules 10 that paid for a reversed one leaves the last unit its price", async (t) => {
-  const { ok, add, world } = await shopFor(t, { rules: 10 });
+  const { ok, add, reverse, world } = await shopFor(t, { rules: 10 });
   await add("Cup", { priceMinor: 100, quantity: 3 });
   await ok("POST /orders", { name: "Cup", quantity: 3 });
   await ok("POST /orders/0/return", { lines: one });
-  await ok("POST /orders/0/refunds/reverse", { refundId: 1 });
+  await reverse(1);
   await ok("POST /orders/0/return", { lines: one, refundMinor: 200 });
   world.market.adoptLatestRules();
   assert.equal((await ok("POST /orders/0/return", { lines: one })).returns[2].refundMinor, 100);

@@ -3,7 +3,11 @@ import { type TestContext, test } from "node:test";
 import { testSeed } from "../../../../../scripts/test-seed.ts";
 import { byDepth } from "../../../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../../lib/random.ts";
-import { bodyWithLines, shopFor } from "../../../../processes/frontend/test-support/shop.test-support.ts";
+import {
+  bodyWithLines,
+  shopFor,
+  submitReversal,
+} from "../../../../processes/frontend/test-support/shop.test-support.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 
 async function openShop(t: TestContext, rules: number) {
@@ -27,7 +31,7 @@ const oneOf = (line: number) => ({ lines: [{ line, quantity: 1 }] });
 
 for (const rules of [10, 11, 12, 14])
   test(`under rules ${rules}, a dry run changes nothing, and answers what the request and the purchase then answer`, async (t) => {
-    const { send, ok, buy } = await openShop(t, rules);
+    const { world, send, ok, buy } = await openShop(t, rules);
     const random = seededRandom(testSeed);
     const pick = <T>(...all: T[]): T => all[integerBetween(random, 0, all.length - 1)] as T;
     const unseen = new Set([
@@ -53,7 +57,7 @@ for (const rules of [10, 11, 12, 14])
       for (let step = 0; step < 6; step++) {
         const [refundMinor, refundId] = [pick(500, 1_070, 30_000), pick(1, 2)];
         if (random() < 0.15) await send(`POST ${order}/fulfillments`, oneOf(pick(0, 1)));
-        if (random() < 0.2) await send(`POST ${order}/refunds/reverse`, { refundId });
+        if (random() < 0.2) submitReversal(world, Number(order.split("/").at(-1)), refundId);
         const [action, fields] = pick<[string, object]>(
           ["refunds", { refundMinor, ...pick({}, { line: 0 }, { reference: "dp_1" }) }],
           ["refunds/correct", { refundId, refundMinor }],
@@ -98,10 +102,10 @@ test("a dry run reads again if a parcel is undone after it has read the items", 
 });
 
 test("debts from rules 11 are listed until they are closed, and a reply warns if it closes more than it pays", async (t) => {
-  const { upgrade, ok, refused, buy } = await openShop(t, 11);
+  const { upgrade, ok, refused, reverse, buy } = await openShop(t, 11);
   for (let i = 0; i < 5; i++) {
     await ok(`POST ${await buy()}/return`, oneOf(1));
-    await ok(`POST /orders/${i}/refunds/reverse`, { refundId: 1 });
+    await reverse(1, i);
   }
   const warnings = async (...call: Parameters<typeof ok>) => (await ok(...call)).warnings;
   const dropped = /pays 500, but lowers owedMinor by 1070.*other 570/;

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { bodyWithLines, shopFor } from "../../../../processes/frontend/test-support/shop.test-support.ts";
+import {
+  bodyWithLines,
+  shopFor,
+  submitReversal,
+} from "../../../../processes/frontend/test-support/shop.test-support.ts";
 
 const vat = { kind: "tax", label: "VAT", amountMinor: 1900 };
 const oneUnitOfFirstLine = [{ line: 0, quantity: 1 }];
-const reverseRefundRoute = "POST /orders/0/refunds/reverse";
 
 /** Starts a shop, places order 0 on 1 March 2027, and then sets the clock to 2 March. */
 async function startShopWithOrder(
@@ -37,27 +40,26 @@ const expectedVat = (collectedMinor: number, refundedMinor: number) => ({
 });
 
 test("the sales report counts a cancellation's tax refund on the day of the cancellation, even if the refund is reversed later", async (t) => {
-  const { ok, refused, onDay, report, exported, quantities } = await startShopWithOrder(t, [vat]);
+  const { world, ok, refused, reverse, onDay, report, exported, quantities } = await startShopWithOrder(t, [
+    vat,
+  ]);
   const taxes = [{ label: "VAT", included: false, amountMinor: 1900 }];
   const cancelled = { refundId: 1, refundMinor: 11_900, refundBreakdown: { goodsMinor: 10_000, taxes } };
   assert.partialDeepStrictEqual(await ok("POST /orders/0/cancel"), cancelled);
   assert.partialDeepStrictEqual(await report(), { total: { taxMinor: 1900, ...expectedVat(1900, 1900) } });
   await refused("already-cancelled", "POST /orders/0/refunds", { refundMinor: 1 });
   onDay(3);
-  const key = { "Idempotency-Key": "reversal" };
-  const reversed = await ok(reverseRefundRoute, { refundId: 1 }, key);
-  assert.partialDeepStrictEqual(reversed, {
+  assert.partialDeepStrictEqual(await reverse(1), {
     ...cancelled,
     refundedMinor: 0,
     refundReversedAt: "2027-03-03T00:00:00.000Z",
   });
-  await refused("already-reversed", reverseRefundRoute, { refundId: 1 });
-  await refused("refund-not-found", reverseRefundRoute, { refundId: 2 });
+  assert.partialDeepStrictEqual(submitReversal(world, 0, 1), { refusal: { reason: "already-reversed" } });
+  assert.partialDeepStrictEqual(submitReversal(world, 0, 2), { refusal: { reason: "refund-not-found" } });
   assert.partialDeepStrictEqual(await ok("POST /orders/0/refunds", { refundMinor: 1190 }), {
     ...cancelled,
     refunds: [{ refundId: 2 }],
   });
-  assert.deepEqual(await ok(reverseRefundRoute, { refundId: 1 }, key), reversed);
   assert.deepEqual(await quantities("Coat"), [9]);
   assert.partialDeepStrictEqual(await report(), {
     total: { netMinor: 10_710 },
@@ -71,8 +73,23 @@ test("the sales report counts a cancellation's tax refund on the day of the canc
   ]);
 });
 
+test("a request to reverse a refund changes nothing, and names the correction that withdraws it", async (t) => {
+  const { world, ok } = await startShopWithOrder(t, []);
+  await ok("POST /orders/0/refunds", { refundMinor: 500 });
+  for (const prefix of ["", "/api", "/api/-"]) {
+    const reply = await fetch(`${world.url}${prefix}/orders/0/refunds/reverse`, { method: "POST" });
+    assert.equal(reply.status, 404);
+    assert.match(await reply.text(), /refundMinor\W+0 to POST \/orders\/\{number\}\/refunds\/correct/);
+  }
+  assert.equal((await ok("GET /orders/0")).refundedMinor, 500);
+  assert.equal(
+    (await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 0 })).refundedMinor,
+    0,
+  );
+});
+
 test("when an item is exchanged for another, the sales report and the payments export count its tax only once", async (t) => {
-  const { ok, refused, report, exported } = await startShopWithOrder(t, [vat]);
+  const { world, ok, report, exported } = await startShopWithOrder(t, [vat]);
   await ok("POST /orders/0/exchange", {
     return: oneUnitOfFirstLine,
     ...bodyWithLines({ Coat: 1 }),
@@ -84,7 +101,7 @@ test("when an item is exchanged for another, the sales report and the payments e
     "0,02,exchange-return,0,-100,0,0,0,-19,0,119",
     "1,02,exchange,0,100,0,0,0,19,0,-119",
   ]);
-  await refused("refund-exchanged", reverseRefundRoute, { refundId: 1 });
+  assert.partialDeepStrictEqual(submitReversal(world, 0, 1), { refusal: { reason: "refund-exchanged" } });
 });
 
 test("a free-shipping discount does not lower the refund for a returned item", async (t) => {
@@ -99,21 +116,6 @@ test("a free-shipping discount does not lower the refund for a returned item", a
     await refused("malformed", "POST /orders", { ...cap, adjustments: [{ ...free, ...wrong }] });
   await refused("line-not-found", "POST /orders/0/refunds", { refundMinor: 1, line: 1 });
   await refused("malformed", "POST /orders/0/refunds", { refundMinor: 1, line: 0, of: "fee" });
-});
-
-test("under rules version 9, taxes on shipping, refunds for one line and refund reversals get 503", async (t) => {
-  const { ok, refused } = await shopFor(t, { rules: 9 });
-  const [fish, taxed] = [bodyWithLines({ FishCo: 1 }), { adjustments: [{ ...vat, of: "shipping" }] }];
-  await ok("POST /orders", fish);
-  for (const [request, body] of [
-    ["POST /orders", { ...fish, ...taxed }],
-    ["POST /orders/batch", { orders: [fish, { ...fish, ...taxed }] }],
-    [`POST /holds/${(await ok("POST /holds", fish)).id}/confirm`, taxed],
-    ["POST /orders/0/exchange", { return: oneUnitOfFirstLine, ...fish, ...taxed }],
-    ["POST /orders/0/refunds", { refundMinor: 1, line: 0 }],
-    [reverseRefundRoute, { refundId: 1 }],
-  ] as const)
-    await refused("unavailable", request, body);
 });
 
 test("the sales report combines all taxes beyond the 100 largest into one entry", async (t) => {

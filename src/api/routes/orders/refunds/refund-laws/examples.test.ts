@@ -41,14 +41,13 @@ test("a gift box with two rates has a taxable amount for each, through returns a
 });
 
 test("a correction that cannot apply says why, and changes nothing", async (t) => {
-  const { ok, refused } = await shopWithOrder(t);
+  const { ok, refused, reverse } = await shopWithOrder(t);
   await ok(takeBack, { lines, refundMinor: 1000 });
   await ok(correct, { refundId: 1, refundMinor: 2000 });
   await ok("POST /orders/0/exchange", { return: lines, ...bodyWithLines({ Box: 1 }) });
   for (const refundMinor of [20, 30]) await ok(refund, { refundMinor });
-  const before = await ok(`${refund}/reverse`, { refundId: 5 });
+  const before = await reverse(5);
   assert.equal((await refused("already-corrected", correct, { refundId: 1 })).correctedBy, 2);
-  await refused("already-reversed", `${refund}/reverse`, { refundId: 1 });
   await refused("refund-has-no-part", correct, { refundId: 2, of: "shipping" });
   await refused("refund-exchanged", correct, { refundId: 3 });
   await refused("line-not-found", correct, { refundId: 4, line: 1 });
@@ -109,17 +108,17 @@ test("a correction spreads what exceeds its part as the original did, whatever h
 });
 
 test("a marked refund of the order and a marked return leave a line's debt to the correction", async (t) => {
-  const { ok } = await shopWithOrder(t, { adjustments: [{ kind: "shipping", amountMinor: 690 }] });
+  const { ok, reverse } = await shopWithOrder(t, { adjustments: [{ kind: "shipping", amountMinor: 690 }] });
   await ok(refund, { refundMinor: 2000, line: 0 });
   await ok(takeBack, { lines });
-  await ok(`${refund}/reverse`, { refundId: 1 });
+  await reverse(1);
   assert.equal((await ok(takeBack, { lines, paidElsewhere: false })).returns[1].refundMinor, 7020);
   assert.equal((await ok(refund, { refundMinor: 500, paidElsewhere: false })).owedMinor, 1000);
   const { owedMinor, refundedMinor } = await ok(correct, { refundId: 1, refundMinor: 0 });
   assert.deepEqual([owedMinor, refundedMinor], [undefined, 14_540]);
 });
 
-const [reverse, oil] = [`${refund}/reverse`, [{ line: 1, quantity: 1 }]];
+const oil = [{ line: 1, quantity: 1 }];
 
 async function shopWithWineAndOil(t: TestContext) {
   const shop = await shopFor(t);
@@ -131,28 +130,28 @@ async function shopWithWineAndOil(t: TestContext) {
 }
 
 test("a marked refund takes from the line that it names, whose debt is at most what is left of it", async (t) => {
-  const { ok } = await shopWithWineAndOil(t);
+  const { ok, reverse } = await shopWithWineAndOil(t);
   await ok(takeBack, { lines });
-  await ok(reverse, { refundId: 1 });
+  await reverse(1);
   const paid = await ok(refund, { refundMinor: 8900, line: 0, paidElsewhere: true });
   assert.deepEqual([paid.owedMinor, paid.refunds[0].breakdown.goodsMinor], [undefined, 8900]);
   assert.equal((await ok(takeBack, { lines: oil })).returns[1].refundMinor, 1070);
   assert.equal((await ok(correct, { refundId: 2, refundMinor: 900 })).returns[0].owedMinor, 8000);
-  assert.equal((await ok(reverse, { refundId: 4 })).returns[0].owedMinor, 8900);
+  assert.equal((await reverse(4)).returns[0].owedMinor, 8900);
 });
 
 test("only a reversed refund with a debt of its own can be settled, by default with that debt", async (t) => {
-  const { ok, refused } = await shopWithWineAndOil(t);
+  const { ok, refused, reverse } = await shopWithWineAndOil(t);
   await ok(takeBack, { lines: oil });
-  await ok(reverse, { refundId: 1 });
+  await reverse(1);
   await ok(refund, { refundMinor: 1070 });
   await ok(takeBack, { lines });
-  await ok(reverse, { refundId: 3 });
+  await reverse(3);
   await refused("already-reversed", correct, { refundId: 1 });
   const { returns } = await ok(refund, { refundMinor: 900, reference: "installment" });
   assert.deepEqual([returns[0].owedMinor, returns[1].owedMinor], [undefined, 8000]);
   assert.equal((await ok(correct, { refundId: 3 })).refundedMinor, 9970);
-  assert.equal((await ok(reverse, { refundId: 4 })).refunds[1].owedMinor, 900);
+  assert.equal((await reverse(4)).refunds[1].owedMinor, 900);
   const { owedMinor, refundedMinor } = await ok(correct, { refundId: 4 });
   assert.deepEqual([owedMinor, refundedMinor], [undefined, 9970]);
 });

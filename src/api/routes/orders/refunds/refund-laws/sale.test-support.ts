@@ -4,6 +4,7 @@ import {
   startWorld,
   type World,
 } from "../../../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { reverseRefund } from "../../../../../processes/frontend/test-support/shop.test-support.ts";
 import { type Action, type History, orderBody, prices } from "./histories.test-support.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
@@ -113,9 +114,13 @@ export class Sale {
     const [known, url] = [this.refunds.length, `/orders/${this.order.number}`];
     this.world.market.wallClock += dayMs;
     const reply = await this.post(`${url}/${path}`, body);
-    this.order = path === "exchange" ? await this.get(url) : reply;
-    assert.equal(total(this.refunds.map(({ owedMinor = 0 }) => owedMinor)), this.owed, "the refunds' debts");
+    this.#see(path === "exchange" ? await this.get(url) : reply);
     return this.refunds.slice(known);
+  }
+
+  #see(order: Json): void {
+    this.order = order;
+    assert.equal(total(this.refunds.map(({ owedMinor = 0 }) => owedMinor)), this.owed, "the refunds' debts");
   }
 
   #note(kind: Note["kind"], { refundId, refundMinor }: Json, isElsewhere = false, minor = refundMinor): Note {
@@ -155,7 +160,9 @@ export class Sale {
       const notes = this.correctable.filter(({ isReversed }) => kind === "correct" || !isReversed);
       const note = notes[index % notes.length];
       if (note === undefined || kind === "correct") return note && this.correct(note, action);
-      await this.#change("refunds/reverse", { refundId: note.id });
+      this.world.market.wallClock += dayMs;
+      this.log.push(`reversal of refund ${note.id}`);
+      this.#see(await reverseRefund(this.world, this.order.number, note.id));
       return Object.assign(note, { isReversed: true });
     }
     if (kind === "refund") {
