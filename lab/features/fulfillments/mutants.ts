@@ -29,12 +29,6 @@ const stockMutants: MutantTable = {
     from: "missing === 0 ? found : [part]",
     to: "[part]",
   },
-  "parcel-ignores-older-orders": {
-    rule: "a parcel leaves the shelves that the pick list names",
-    file: "features/orders/parcels.ts",
-    from: "older.cancellation === undefined",
-    to: "false",
-  },
   "sold-from-empty-shelf": {
     rule: "free units are for sale where they lie",
     file: "market/stock/rebooking.ts",

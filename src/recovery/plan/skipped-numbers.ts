@@ -27,7 +27,7 @@ export function planSkippedNumbers(facts: RestoreFacts, used: readonly UsedNumbe
 }
 
 /** Assumption: a market has given out at most this many order numbers that a restore cannot read. */
-export const unknownOrdersMax = 1_000_000;
+const unknownOrdersMax = 1_000_000;
 
 export interface NumberingFacts {
   /** Whether the market is a sample or serves a dialect. Their clients expect orders to be numbered without a jump. */

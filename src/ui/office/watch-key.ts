@@ -9,12 +9,15 @@ const intervalMs = 2_000;
 /** Returns a function that stops the checks. `request` itself must act on a refusal. */
 export function watchKey(request: SendRequest): () => void {
   let isAsking = false;
-  const check = async (): Promise<void> => {
+  const check = (): void => {
     if (isAsking) return;
     isAsking = true;
     // A market that does not answer says nothing about the key, so an outage signs nobody out.
-    await request("GET", "caller").catch(() => {});
-    isAsking = false;
+    void request("GET", "caller")
+      .catch(() => {})
+      .then(() => {
+        isAsking = false;
+      });
   };
   const timer = setInterval(check, intervalMs);
   // Browsers slow down or stop the timers of a tab in the background.

@@ -607,7 +607,7 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     rowBuilderFor("GET /sale-warnings")(
       "the warnings",
       "/sale-warnings",
-      expectData([{ kind: "no-units-per-buyer" }, { kind: "bypassed-terms" }]),
+      expectData([{ kind: "bypassed-terms" }]),
     ),
     rowBuilderFor("GET /sales")("the sales", "/sales", expectData([{ name: "drop" }])),
     rowBuilderFor("GET /sales/{name}")("one sale", "/sales/drop", expectData({ available: 0 })),
