@@ -46,8 +46,8 @@ async function assertMovementsAddUp({ ok, world }: Awaited<ReturnType<typeof sho
 }
 
 /** Tea is north 1 and south 1, and a tin south 1. The e-book was only ever stocked at `default`. */
-async function teaShop(t: TestContext, rules?: number) {
-  const shop = await shopFor(t, rules === undefined ? {} : { rules });
+async function teaShop(t: TestContext, replayedRules?: number) {
+  const shop = await shopFor(t, replayedRules === undefined ? {} : { replayedRules });
   const { ok, add, world } = shop;
   for (const name of ["north", "south"]) await ok("POST /locations", { name });
   const [north, south] = ["north", "south"].map((name) => ({ name, quantity: 1 }));
@@ -318,23 +318,19 @@ test("a download stays one wherever it is returned, and is not for sale at a loc
   await ok("POST /orders", { name: "Ebook", quantity: 8, from: ["south"] });
 });
 
-for (const [rules, reason] of [
-  [10, "unavailable"],
-  [11, "write-off-too-large"],
-] as const)
-  test(`under rules ${rules}, units cannot be missing at an empty shelf`, async (t) => {
-    const { refused, cross, shelves } = await teaShop(t, rules);
-    await cross({ Tea: 1 });
-    const lines = [{ line: 0, quantity: 1 }];
-    const missing = { restock: false, missingAt: "south" };
-    await refused(reason, "POST /orders/0/return", { lines, ...missing });
-    await refused(reason, "POST /orders/0/exchange", {
-      return: lines,
-      ...bodyWithLines({ Tin: 1 }),
-      ...missing,
-    });
-    assert.deepEqual(await shelves("Tea"), [1, 0]);
+test("units cannot be missing at an empty shelf", async (t) => {
+  const { refused, cross, shelves } = await teaShop(t);
+  await cross({ Tea: 1 });
+  const lines = [{ line: 0, quantity: 1 }];
+  const missing = { restock: false, missingAt: "south" };
+  await refused("write-off-too-large", "POST /orders/0/return", { lines, ...missing });
+  await refused("write-off-too-large", "POST /orders/0/exchange", {
+    return: lines,
+    ...bodyWithLines({ Tin: 1 }),
+    ...missing,
   });
+  assert.deepEqual(await shelves("Tea"), [1, 0]);
+});
 
 test("only a loss of committed units gets the advice to write them off", async (t) => {
   const { ok, refused } = await teaShop(t);

@@ -194,14 +194,12 @@ test("the debt and the money at the provider add up to what payout programs comp
   await fc.assert(property, { seed: testSeed, numRuns: byDepth(15, 30, 1_000) });
 });
 
-test("an amount needs the new rules, a payment and a charge, and is shown once it is stored", async (t) => {
-  const { play, ok, refused, upgrade } = await openShop(t, { rules: 13 });
+test("an amount needs a payment and a charge, and is shown once it is stored", async (t) => {
+  const { play, ok, refused } = await openShop(t);
   await play("unpaid, exchange -20");
   const [pay, key] = ["POST /orders/0/payment", { "idempotency-key": "k" }];
   const cash = (amountMinor?: number) => ({ paid: "elsewhere", amountMinor });
-  await refused("unavailable", pay, cash(80));
   const first = await ok(pay, cash(), key);
-  await upgrade();
   await refused("idempotency-key-reused", pay, cash(80), key);
   await refused("payment-not-applicable", pay, cash(101));
   await refused("payment-not-applicable", "POST /orders/1/payment", cash(0));

@@ -285,11 +285,3 @@ test("an export refuses an unknown time zone, and a time zone for JSON", async (
   assert.match((await refused("malformed", "GET /orders?format=csv&timeZone=Berlin")).message, /IANA/);
   assert.match((await refused("malformed", "GET /changes?format=jsonl&timeZone=UTC")).message, /format=csv/);
 });
-
-test("under rules version 10, whose replicas may not sum taxable amounts, the report has none", async (t) => {
-  const { ok, world } = await shopFor(t, { rules: 10 });
-  world.market.wallClock = Date.parse("2026-12-01T12:00Z");
-  await ok("POST /orders", { name: "FishCo", quantity: 1, adjustments: [vat] });
-  const taxes = [{ label: "VAT", included: false, collectedMinor: 1900, refundedMinor: 0, netMinor: 1900 }];
-  assert.deepEqual((await ok("GET /reports/sales?from=2026-12-01&to=2026-12-01")).total.taxes, taxes);
-});

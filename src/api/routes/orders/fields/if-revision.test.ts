@@ -74,11 +74,3 @@ test("an erasure and a revision that the order has not reached refuse a request 
   }
   await refused("order-not-found", "POST /orders/5/cancel", seen);
 });
-
-test("older rules take no request with the precondition", async (t) => {
-  const { send } = await shopFor(t, { rules: 12 });
-  for (const [route, body] of actionsAt(0)) {
-    const { error } = await send(route.replace("N", "0"), { ...body, ifRevision: 0 });
-    assert.match(error.message, /does not support this request yet/, route);
-  }
-});

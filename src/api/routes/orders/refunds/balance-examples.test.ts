@@ -118,7 +118,7 @@ for (const [rules, discount, goods] of [
   test(`under rules ${rules}, two returns that share a discount of ${discount} have the goods ${goods}`, async (t) => {
     const adjustments = [{ kind: "discount", amountMinor: -discount }];
     const order = { ...bodyWithLines({ Book: 2 }), adjustments };
-    const { takeBack } = await shopWithOrder(t, order, { rules });
+    const { takeBack } = await shopWithOrder(t, order, { replayedRules: rules });
     for (const goodsMinor of goods) {
       const { refundMinor, breakdown } = await takeBack(oneUnitOf(0));
       assert.partialDeepStrictEqual(breakdown, { goodsMinor, discountMinor: refundMinor - goodsMinor });
@@ -151,7 +151,7 @@ test("refunds under rules 10 keep their amounts and breakdowns, and count toward
   const { ok, world, refund, takeBack, reverse } = await shopWithOrder(
     t,
     { ...bookAndPen, ...bodyWithLines({ Book: 2, Pen: 1 }) },
-    { rules: 10 },
+    { replayedRules: 10 },
   );
   await refund(2000, { line: 0 });
   assert.equal((await takeBack(oneUnitOf(0))).refundMinor, 10_000);
@@ -168,7 +168,7 @@ test("refunds under rules 10 keep their amounts and breakdowns, and count toward
 });
 
 test("the command in the upgrade guide lists the orders that older rules overpaid", async (t) => {
-  const { ok, world, refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen, { rules: 10 });
+  const { ok, world, refund, takeBack, reverse } = await shopWithOrder(t, bookAndPen, { replayedRules: 10 });
   for (let number = 1; number <= 5; number++) await ok("POST /orders", bookAndPen);
   for (const number of [0, 1, 2, 3]) await refund(2000 + number, { line: 0 }, number);
   for (const number of [0, 2, 3]) await takeBack(oneUnitOf(0), {}, number);

@@ -173,7 +173,9 @@ for (const [rules, last, owedMinor] of [
   [11, 1799, 500],
 ] as const)
   test(`under rules ${rules}, the return after a reversed refund of two cups refunds ${last}`, async (t) => {
-    const order = await (await openShop(t, { rules }))({ Cup: 2 }, [{ ...shipping, amountMinor: 5000 }]);
+    const order = await (await openShop(t, { replayedRules: rules }))({ Cup: 2 }, [
+      { ...shipping, amountMinor: 5000 },
+    ]);
     const refund = await order.refund(1000, { line: 0 });
     await order.takeBack(one);
     assert.equal((await order.reverse(refund)).owedMinor, owedMinor);
@@ -446,7 +448,7 @@ test("a return that was paid in installments attracts no later correction", asyn
 });
 
 test("a return under rules 10 that paid for a reversed one leaves the last unit its price", async (t) => {
-  const { ok, add, reverse, world } = await shopFor(t, { rules: 10 });
+  const { ok, add, reverse, world } = await shopFor(t, { replayedRules: 10 });
   await add("Cup", { priceMinor: 100, quantity: 3 });
   await ok("POST /orders", { name: "Cup", quantity: 3 });
   await ok("POST /orders/0/return", { lines: one });

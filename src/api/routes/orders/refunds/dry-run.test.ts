@@ -10,8 +10,8 @@ import {
 } from "../../../../processes/frontend/test-support/shop.test-support.ts";
 import { TableReads } from "../../../http/exports/table-reads.ts";
 
-async function openShop(t: TestContext, rules: number) {
-  const shop = await shopFor(t, { rules });
+async function openShop(t: TestContext, options?: Parameters<typeof shopFor>[1]) {
+  const shop = await shopFor(t, options);
   for (const name of ["north", "south"]) await shop.ok("POST /locations", { name });
   const locations = [{ name: "north", quantity: 3_000 }];
   await shop.add("Wine", { priceMinor: 8_900, requiresShipping: true, locations, maxPerCustomer: 3_000 });
@@ -29,9 +29,9 @@ const withoutTimes = (reply: object): object =>
   JSON.parse(JSON.stringify(reply, (key, value) => (/^(at|requestId)$|At$/.test(key) ? "" : value)));
 const oneOf = (line: number) => ({ lines: [{ line, quantity: 1 }] });
 
-for (const rules of [10, 11, 12, 14])
-  test(`under rules ${rules}, a dry run changes nothing, and answers what the request and the purchase then answer`, async (t) => {
-    const { world, send, ok, buy } = await openShop(t, rules);
+for (const hasPayments of [false, true])
+  test(`${hasPayments ? "with" : "without"} payments, a dry run changes nothing, and answers what the request and the purchase then answer`, async (t) => {
+    const { world, send, ok, buy } = await openShop(t);
     const random = seededRandom(testSeed);
     const pick = <T>(...all: T[]): T => all[integerBetween(random, 0, all.length - 1)] as T;
     const unseen = new Set([
@@ -41,14 +41,14 @@ for (const rules of [10, 11, 12, 14])
       "refund-too-large",
       "location-not-found",
       "order-fulfilled",
+      "write-off-too-large",
+      "refunds/correct",
     ]);
-    if (rules >= 11) unseen.add("write-off-too-large");
-    if (rules >= 12) unseen.add("refunds/correct");
-    // The runs under earlier rules wait for the rare refusals.
-    if (rules >= 13) unseen.clear();
+    // Only the run without payments waits for the rare refusals.
+    if (hasPayments) unseen.clear();
     for (let i = 0; i < (unseen.size > 0 ? 200 : byDepth(3, 15, 200)); i++) {
       const order = await buy();
-      if (rules >= 13) {
+      if (hasPayments) {
         const card = { paid: "provider", reference: `pi_${pick(i, i, i, 0)}` };
         await ok(`POST ${order}/payment`, pick<object>(card, { paid: "elsewhere" }, { paid: "unpaid" }));
         const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }) };
@@ -79,7 +79,7 @@ for (const rules of [10, 11, 12, 14])
   });
 
 test("a dry run neither stores nor replays an idempotency key, and refuses a missing order", async (t) => {
-  const { ok, refused, buy } = await openShop(t, 12);
+  const { ok, refused, buy } = await openShop(t);
   const order = await buy();
   const refund = async (dryRun: boolean, refundMinor: number) =>
     (await ok(`POST ${order}/refunds?dryRun=${dryRun}`, { refundMinor }, { "idempotency-key": "one-refund" }))
@@ -89,7 +89,7 @@ test("a dry run neither stores nor replays an idempotency key, and refuses a mis
 });
 
 test("a dry run reads again if a parcel is undone after it has read the items", async (t) => {
-  const { ok, buy } = await openShop(t, 12);
+  const { ok, buy } = await openShop(t);
   const order = await buy();
   await ok(`POST ${order}/fulfillments`);
   t.mock.method(TableReads.prototype, "locations").mock.mockImplementationOnce(async function (
@@ -102,7 +102,7 @@ test("a dry run reads again if a parcel is undone after it has read the items", 
 });
 
 test("debts from rules 11 are listed until they are closed, and a reply warns if it closes more than it pays", async (t) => {
-  const { upgrade, ok, refused, reverse, buy } = await openShop(t, 11);
+  const { upgrade, ok, reverse, buy } = await openShop(t, { replayedRules: 11 });
   for (let i = 0; i < 5; i++) {
     await ok(`POST ${await buy()}/return`, oneOf(1));
     await reverse(1, i);
@@ -110,7 +110,6 @@ test("debts from rules 11 are listed until they are closed, and a reply warns if
   const warnings = async (...call: Parameters<typeof ok>) => (await ok(...call)).warnings;
   const dropped = /pays 500, but lowers owedMinor by 1070.*other 570/;
   assert.match(`${await warnings("POST /orders/0/refunds", { refundMinor: 500 })}`, dropped);
-  await refused("unavailable", "GET /orders?owed=true");
   await upgrade();
   assert.equal(await warnings("PATCH /orders/0", { metadata: { note: "late" } }), undefined);
   const listed = async () =>

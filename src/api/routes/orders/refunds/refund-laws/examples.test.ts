@@ -69,17 +69,6 @@ test("an order takes 100 corrections", async (t) => {
   await refused("too-many-changes", correct, { refundId: 101, refundMinor: 0 });
 });
 
-test("under rules 11, corrections, marks and taxable amounts get 503", async (t) => {
-  const { refused } = await shopWithOrder(t, {}, { rules: 11 });
-  await refused("unavailable", correct, { refundId: 1, refundMinor: 0 });
-  await refused("unavailable", refund, { refundMinor: 1, paidElsewhere: false });
-  await refused("unavailable", takeBack, { lines, paidElsewhere: true });
-  await refused("unavailable", "POST /orders/0/cancel", { paidElsewhere: true });
-  const order = { ...bodyWithLines({ Box: 2 }), adjustments: twoRates };
-  await refused("unavailable", "POST /orders", order);
-  await refused("unavailable", "POST /orders/0/exchange", { return: lines, ...order });
-});
-
 test("only a tax can state a taxable amount", async (t) => {
   const { refused } = await shopWithOrder(t);
   const adjustments = [{ kind: "fee", amountMinor: 5, taxableMinor: 5 }];

@@ -200,7 +200,7 @@ export async function withSales(
   check: (...sales: Sale[]) => Promise<void>,
   afterEach?: (sale: Sale, action: Action, note: Note | undefined) => Promise<void>,
 ): Promise<void> {
-  const world = await startWorld({ rules });
+  const world = await startWorld({ replayedRules: rules });
   const sales = Array.from({ length: count }, () => new Sale(world));
   const play = async (actions: readonly Action[]): Promise<void> => {
     for (const action of actions)
