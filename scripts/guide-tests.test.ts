@@ -23,7 +23,8 @@ const guidesByTest: Readonly<Record<string, string>> = {
     "api concurrent-changes course/experiments metadata operations rehearsal several-machines standalone tls traces",
   "test/processes/published/tiers-guides.test.ts": "course/own-tier course/run-a-system",
   "test/processes/guides/tool-guides.test.ts":
-    "command-line configuration course/published-protocol course/tiers install playground published-systems recovery upgrade",
+    "command-line configuration course/published-protocol course/tiers install playground published-systems recovery",
+  "test/processes/upgrades/back-to-backup.test.ts": "upgrade",
   "test/toolchains/nextjs.test.ts": "nextjs",
 };
 

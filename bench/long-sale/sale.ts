@@ -106,11 +106,7 @@ async function measureSale(
   if (!options.isPlain) {
     await send("PATCH", "/stocks/1", { maxPerCustomer: Math.ceil((2 * load.checkouts) / load.buyers) });
     const body = { url: webhookUrl, types: ["order.placed"], concurrency: concurrencyMax };
-    const added = await call(`${url}/webhooks`, { token, body });
-    // Versions up to 0.7 refuse these options.
-    if (added.status === 400 && options.entry !== undefined)
-      await send("POST", "/webhooks", { url: webhookUrl });
-    else dataOf(added);
+    await send("POST", "/webhooks", body);
   }
   await market.awaitPreferredLeader();
 

@@ -108,7 +108,7 @@ export class TracedMarket {
     };
     // Wait only until the subscription has started. If its connection is lost later, the next wait for a trace times
     // out, which reports the problem.
-    await new Promise((resolve, reject) => {
+    await new Promise<void>((resolve, reject) => {
       watchSupervisor(market.data, receive, { level: "requests", onStarted: resolve }).then(resolve, reject);
     });
     // Each process handles its messages in sequence, so once all have answered this status request, all have switched

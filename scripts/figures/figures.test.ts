@@ -57,7 +57,7 @@ test("no page but the changelog and the upgrades cites a commit", () => {
   const commit = /\b(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{7,40}\b|\bcommit [0-9a-f]{7,}/g;
   const pages = globSync(["*.md", "{docs,published,examples,deploy}/**/*.md"], {
     cwd: root,
-    exclude: ["**/node_modules", "CHANGELOG.md", "docs/upgrade.md"],
+    exclude: ["**/node_modules", "CHANGELOG.md"],
   });
   const cited = pages.flatMap((path) =>
     (withoutCode(read(path)).match(commit) ?? []).map((id) => [path, id]),

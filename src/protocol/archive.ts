@@ -85,7 +85,7 @@ export type SourceFault = "damaged" | "unavailable";
  */
 export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
-  /** The retention period, and the newest archived mark, which identifies this replica's timeline. Absent up to 0.7. */
+  /** The retention period, and the newest archived mark, which identifies this replica's timeline. */
   readonly keepDays?: number;
   readonly mark?: string;
   /** The age of the oldest command that this replica has not yet seen in the archive. */
@@ -94,11 +94,11 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly unarchivedRatio?: number | undefined;
   /** The reason why writing to the archive currently fails, if it does. */
   readonly problem?: string;
-  /** Set if `problem` is caused by the replicas, so that the archive is not at fault. Absent up to 0.9. */
+  /** Set if `problem` is caused by the replicas, so that the archive is not at fault. */
   readonly sourceFault?: SourceFault | undefined;
   /**
    * Set if `problem` only keeps a full copy from being written: the log is still archived, and the `ArchiveSurvey` fields
-   * are from the attempt that failed. Absent up to 0.9.
+   * are from the attempt that failed.
    */
   readonly isOnlyCopyFailing?: boolean | undefined;
   /** The warnings that no operator has acknowledged on this host. */
@@ -117,7 +117,7 @@ export const problemEffect = (status: ArchiveStatus): string =>
 
 /**
  * Merges the replicas' reports about the archive into one. It is based on the report of the replica that verified the
- * archive most recently. Reports from Bazaar 0.3 lack that time, and count as the oldest.
+ * archive most recently.
  */
 export function mergeArchiveStatuses(
   reports: readonly ArchiveStatus[],

@@ -62,7 +62,7 @@ export interface OrderConfig {
   readonly market?: unknown;
   /**
    * The path of a file with the commands that create the market (processes/replica/bootstrap-file.ts). It is used
-   * instead of `market` if the items do not fit into one command. Older supervisors always send `market`.
+   * instead of `market` if the items do not fit into one command.
    */
   readonly founding?: string;
   /** How many of a new market's items one command creates. Only tests set it, to a smaller number than the default. */
@@ -205,7 +205,7 @@ export interface ProcessStatus {
    * nor a trusted proxy.
    */
   readonly isUnencrypted?: boolean;
-  /** Set if one of `warnings` says that other machines reach an open market. Absent up to 0.9. */
+  /** Set if one of `warnings` says that other machines reach an open market. */
   readonly warnsOfOpenMarket?: boolean;
   /** Warnings that the operator should investigate. */
   readonly warnings?: readonly string[];
@@ -340,7 +340,7 @@ export interface ClusterStatus {
    * another host could take over as the leader.
    */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
-  /** The disk usage of each host that reports it. Older supervisors report none. */
+  /** The disk usage of each host that reports it. */
   readonly disks?: readonly DiskUsage[];
   readonly processes: readonly ({
     readonly name: string;
@@ -472,8 +472,7 @@ export type FromProcess =
   | { readonly kind: "scratch-answered"; readonly ticket: number; readonly error?: string }
   | { readonly kind: "lead-on-answered"; readonly ticket: number; readonly leadsOn: boolean }
   /**
-   * The process received SIGTERM or SIGHUP, which may have been sent to all processes. It waits for `stop`. Sent only
-   * to supervisors with `hearsSignals`.
+   * The process received SIGTERM or SIGHUP, which may have been sent to all processes. It waits for `stop`.
    */
   | { readonly kind: "told-to-end" }
   /** `digest` is absent if the process is still starting. */
@@ -491,13 +490,13 @@ export type ToProcess =
    * `ProcessHost.repeatedCrash`.
    */
   | { readonly kind: "repeated-crash"; readonly crash: Crash }
-  /** Start work with this configuration. `hearsSignals` means that the supervisor understands `told-to-end`. */
+  /** Start work with this configuration. Only a process of the previous release reads `hearsSignals`. */
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
   /** Replace the rules for injected link faults. `self` is the name of this process. Sent before `start` if there are any. */
   | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
   /** Updates `ProcessHost.highestPosition`. Sent to order replicas before `start`, and at every change. */
   | { readonly kind: "highest-position"; readonly position: number }
-  | { readonly kind: "fitness"; readonly fitness: LeaderFitness; readonly admitsOlderHosts?: boolean }
+  | { readonly kind: "fitness"; readonly fitness: LeaderFitness }
   /** Whether the host is draining. Sent to front-ends before `start` and at every change. */
   | { readonly kind: "drain"; readonly on: boolean }
   | { readonly kind: "ask-status"; readonly ticket: number }
@@ -585,8 +584,6 @@ export interface ProcessHost {
   readonly stopSignal?: AbortSignal;
   /** How suitable this replica is as the leader. The default is `fit`. */
   readonly fitness?: LeaderFitness;
-  /** Whether a host of Bazaar 0.6 or older is up, so that connections which name no run must be accepted. */
-  readonly admitsOlderHosts?: boolean;
   /**
    * Shows the message to the operator, and exits soon. The process is not restarted. If this method is absent, call
    * `fatal` instead.

@@ -19,11 +19,3 @@ test("the systemd unit sets OOMPolicy=continue and Restart=on-failure, both in d
     assert.match(service, /^Restart=on-failure$/m, path);
   }
 });
-
-test("the manual's upgrade steps say which old versions lack the `drain` subcommand", () => {
-  const release = readRepositoryFile("CHANGELOG.md")
-    .split("\n## ")
-    .findLast((section) => section.includes("`drain`"));
-  const steps = readRepositoryFile("docs/upgrade.md");
-  assert.ok(steps.includes(`older than ${release?.split("\n")[0]} have no \`drain\``));
-});

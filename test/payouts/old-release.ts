@@ -7,9 +7,7 @@ import type { TestContext } from "node:test";
 import { pathToFileURL } from "node:url";
 
 export const releaseCommits = {
-  "0.6": "e55185d0",
-  "0.7": "68319336",
-  "0.8": "b680c0e6",
+  /** Only for the tests that it is refused. */
   "0.9": "be382c5f",
   "1.0": "72d5dcb0",
 } as const;

@@ -119,11 +119,6 @@ export const dataSubcommands = {
         "WHAT",
         "an order that was shipped, refunded or cancelled after the restored moment normally stays so. To undo such changes, give their kind (cancellations, returns, refunds, payments or fulfillments), the order's number, or the id of the archived market that made them; may be repeated",
       ),
-      rules: integer(
-        "N",
-        [1, 1_000],
-        "restore a backup file under this earlier edition of the rules, to go back to an earlier version of Bazaar; rules 15 can go back to 14, see docs/upgrade.md#going-back",
-      ),
       staging: toggle(
         "make a test copy that cannot harm the original: it has no webhooks, ignores --log, and refuses --archive",
       ),
@@ -166,8 +161,8 @@ export const dataSubcommands = {
       "If a market and its copy write to the same archive folder, each one's history is called a timeline. `remove` permanently deletes a timeline that you no longer use. The command needs a running market, and the archive's credentials if the archive is in S3. If `remove` is interrupted, run it again.",
     ],
   }),
-  // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the older
-  // version may call it by this name.
+  // This subcommand maintains the archive. Do not rename it: after an upgrade, replicas that still run the
+  // previous release may call it by this name.
   "archive-upkeep": subcommand({
     summary: "maintain the archive: take a full copy if one is due, and delete expired files",
     flags: {

@@ -219,7 +219,7 @@ test("`doctor` reports each kind of fault exactly once, with the expected severi
       "warning webhooks: Nothing is delivered to webhook 4",
     ],
     [
-      factsWithMetric("bazaar_webhook_lag_seconds", 601, { webhook: "4" }),
+      { webhooks: [{ id: 4, status: "active", behindSeconds: 601 }] },
       "warning webhooks: Webhook 4 is behind",
     ],
     [factsWithFrontend({ draining: true }), "critical processes: This host is draining"],

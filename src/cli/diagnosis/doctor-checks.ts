@@ -384,17 +384,11 @@ const checkPurchaseTableCapacity: Check = (facts) =>
       remedy: { advice: "Retire the items of past sales, or remove their maxPerCustomer." },
     }));
 
-/** A market of version 0.7 reports the lag only as a metric. */
-function webhooksWithLag(facts: DoctorFacts): readonly WebhookFacts[] {
-  const lags = gaugeSamples(facts, "bazaar_webhook_lag_seconds");
-  return (typeof facts.webhooks === "string" ? [] : facts.webhooks).map((webhook) => {
-    const lag = lags.find(({ labels }) => labels?.webhook === `${webhook.id}`);
-    return { ...(lag && { behindSeconds: Math.floor(lag.value) }), ...webhook };
-  });
-}
+const knownWebhooks = ({ webhooks }: DoctorFacts): readonly WebhookFacts[] =>
+  typeof webhooks === "string" ? [] : webhooks;
 
 const checkWebhooks: Check = (facts) =>
-  webhooksWithLag(facts).flatMap((webhook) =>
+  knownWebhooks(facts).flatMap((webhook) =>
     webhookProblems(webhook, typeof facts.offerSeconds === "object" ? facts.offerSeconds : []),
   );
 
@@ -498,7 +492,7 @@ export function diagnose(facts: DoctorFacts): DoctorReport {
   // Do not list the topic "archive" as passed while a replica reports an archive problem, such as a failing full
   // backup. That holds even if the problem's cause is listed under another topic.
   if (facts.cluster.processes.some(({ archive }) => archive?.problem !== undefined)) named.add("archive");
-  const webhooks = webhooksWithLag(facts).map(({ id, status, behindSeconds, failing = [] }) => ({
+  const webhooks = knownWebhooks(facts).map(({ id, status, behindSeconds, failing = [] }) => ({
     id,
     status,
     ...(behindSeconds !== undefined && { behindSeconds }),

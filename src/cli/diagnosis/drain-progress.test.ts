@@ -24,7 +24,7 @@ test("a host is drained once its front-ends have no requests in progress and, if
       ["frontend-1 does not respond"],
     ],
     [makeClusterStatus({ "frontend-1": { up: false, life: "starting" } }, withoutSuccessor), []],
-    [makeClusterStatus({}, withoutSuccessor), ["frontend-1 does not drain: it runs an older version"]],
+    [makeClusterStatus({}, withoutSuccessor), ["frontend-1 has not begun to drain"]],
   ] as const)
     assert.deepEqual(drainBlockers(cluster), pending);
 });

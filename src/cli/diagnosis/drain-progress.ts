@@ -13,7 +13,7 @@ const successorDiscoveryMs = 5_000;
 
 function requestBlockers({ name, silent, requests }: ProcessRow): readonly string[] {
   if (silent) return [`${name} does not respond`];
-  if (requests === undefined) return [`${name} does not drain: it runs an older version`];
+  if (requests === undefined) return [`${name} has not begun to drain`];
   return requests === 0 ? [] : [`${name} has ${countWithNoun(requests, "request")} in progress`];
 }
 

@@ -29,7 +29,7 @@ function engineFinding(
   return [{ topic: "engine", severity, title, meaning, remedy: { advice } }];
 }
 
-/** An older supervisor does not report the flags. */
+/** The flags are unknown if the servers were not counted. */
 const etcdctlOf = (servers: EngineServers | undefined): string =>
   servers?.etcdctl ?? "etcdctl --endpoints URLS";
 
@@ -120,8 +120,7 @@ const checkEngineServers: Check = ({ cluster, engineServers, engineCountProblem 
   return engineFinding(
     "notice",
     "The engine's servers were not counted",
-    engineCountProblem ??
-      "This host cannot count them if the address has replication=external, or if it runs an older version of Bazaar.",
+    engineCountProblem ?? "This host cannot count them if the address has replication=external.",
     "Check with your database's own tools that it would survive the loss of a server.",
   );
 };

@@ -101,11 +101,7 @@ const pathForFile = (config: string, path: string): string =>
 /** `data` is the running market's directory. */
 export async function examineNextStart(data: string): Promise<NextStart> {
   const running = readSupervisorFile(data)?.settings;
-  if (running === undefined)
-    return {
-      kind: "unchecked",
-      reason: "An older version has started the market, and has not recorded its settings.",
-    };
+  if (running === undefined) return { kind: "unchecked", reason: "The market has stopped." };
   return await withMarketVariables(running, () => examineWithSettings(data, running));
 }
 

@@ -15,7 +15,6 @@ test("the message before an erasure takes a debt from the balance, and never fro
     ],
     [{ owedBy: "nobody" }, /unconfirmed, nothing is owed, payments/],
     [{ owedBy: "unknown" }, /up to 2560 in minor units in doubt/],
-    [undefined, /up to 2560 in minor units in doubt/],
   ] as const)
     assert.match(describeOpenRefund({ orders: [7], references: [], need, balance }), expected);
 });

@@ -8,29 +8,19 @@ export interface OpenRefund {
   readonly references: readonly string[];
   /** Absent if the purchase is only unpaid. */
   readonly need: { readonly reason: string; readonly amountMinor: number } | undefined;
-  /** Absent if the market runs a version without balances. */
-  readonly balance: Balance | undefined;
+  readonly balance: Balance;
 }
 
-/** Returns `undefined` if the market runs a version that cannot list them. */
 export async function findOpenRefunds(
   data: string,
   filter: Readonly<Record<string, string>>,
-): Promise<readonly OpenRefund[] | undefined> {
+): Promise<readonly OpenRefund[]> {
   const query = new URLSearchParams({ ...filter, unconfirmed: "true", unpaid: "true" });
   const found: OpenRefund[] = [];
   for (;;) {
     const response = await requestAsOperator(data, `purchases?${query}`);
-    if (!response.ok) {
-      const message = await errorMessageOf(response);
-      if (response.status === 404) return undefined;
-      // Release 0.8 refuses this parameter.
-      if (response.status === 400 && query.has("unpaid")) {
-        query.delete("unpaid");
-        continue;
-      }
-      throw new CommandFailure(exitCodes.failure, message, ["Nothing was erased."]);
-    }
+    if (!response.ok)
+      throw new CommandFailure(exitCodes.failure, await errorMessageOf(response), ["Nothing was erased."]);
     const page = (await response.json()) as { readonly data: readonly OpenRefund[]; readonly next?: string };
     found.push(
       ...page.data.map(({ orders, references, need, balance }) => ({ orders, references, need, balance })),
@@ -42,7 +32,7 @@ export async function findOpenRefunds(
 
 /** Only the balance names a debt. If it is unknown, the need's amount says how much is in doubt. */
 export function describeOpenRefund({ orders, references, need, balance }: OpenRefund): string {
-  const { owedBy = "unknown", amountMinor, providerRefundsMinor } = balance ?? {};
+  const { owedBy, amountMinor, providerRefundsMinor } = balance;
   const debt = {
     buyer: `the buyer owes ${amountMinor} in minor units`,
     shop: `you owe the buyer ${amountMinor} in minor units`,

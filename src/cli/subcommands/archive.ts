@@ -121,9 +121,7 @@ async function localArchiveReports(data: string): Promise<readonly ArchiveStatus
   const own = (await askStatus(data)).processes.filter(
     ({ host, life }) => host === undefined && life === "ready",
   );
-  // Skip replicas of Bazaar 0.3, recognized by the missing `warnings` field: they would never notice a request for a
-  // copy.
-  return own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
+  return own.flatMap(({ archive }) => archive ?? []);
 }
 
 /**
@@ -135,7 +133,7 @@ async function readArchiveProblem(data: string): Promise<ArchiveStatus | undefin
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined);
   throw new CommandFailure(
     exitCodes.failure,
-    "No order replica on this host can take a full copy on request. The market runs without --archive, or its order replicas here are down or run an older version.",
+    "No order replica on this host can take a full copy on request. The market runs without --archive, or its order replicas here are down.",
     [`Start the market with \`up --archive\`, or write a file with ${quoteCommand("backup")}.`],
   );
 }

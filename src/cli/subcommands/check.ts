@@ -174,8 +174,7 @@ function isOnlyOneReplicaUp({ live, down }: Pick<CollectedHashes, "live" | "down
 }
 
 /**
- * Returns the replicas that exited during `check --deep`. A replica exits if it gives up its database meanwhile, or if
- * it runs release 0.7 or older and reads a damaged page.
+ * Returns the replicas that exited during `check --deep`. A replica exits if it gives up its database meanwhile.
  */
 function replicasExitedDuringCheck(
   before: ClusterStatus,

@@ -4,9 +4,8 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { type EffectiveSetting, secretPlaceholder } from "../../lib/command-line/setting.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
 import { readAccessFile } from "../../processes/supervisor/data-directory/access-file.ts";
 import { storedTokenHash } from "../../processes/supervisor/data-directory/access-token.ts";
@@ -40,14 +39,7 @@ async function readRunningConfig(directory: string): Promise<RunningConfig | und
   });
   if (status === undefined) return undefined;
   const settings = readSupervisorFile(directory)?.settings;
-  if (settings !== undefined) return { settings, access: accessStatus(status).kinds[0] };
-  throw new CommandFailure(
-    exitCodes.failure,
-    `The market in ${directory} was started by an older version, which does not record its settings.`,
-    [
-      `Its flags are on the command line of \`up\`. ${quoteCommand("config", "--next")} shows what the next start would use.`,
-    ],
-  );
+  return settings && { settings, access: accessStatus(status).kinds[0] };
 }
 
 /**

@@ -28,11 +28,8 @@ export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Pro
   const ask = (request: ControlRequest): Promise<ControlReply> =>
     askSupervisor(resolve(data), request, replyTimeoutMs);
   const reply = await ask({ verb: "drain", on: !undo });
-  if (reply.kind !== "done")
-    throw new CommandFailure(exitCodes.failure, "The supervisor runs an older version, which cannot drain.", [
-      `Take the host out of the load balancer yourself, and run ${quoteCommand("down")}.`,
-    ]);
-  process.stderr.write(`${reply.message}\n`);
+  if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);
+  if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   if (undo) return exitCodes.ok;
 
   const status = async (): Promise<ClusterStatus> => {

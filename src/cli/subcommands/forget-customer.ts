@@ -34,16 +34,16 @@ async function purchaseFilter(
 async function reportOpenMoney(flags: Flags, customer: string | undefined): Promise<readonly OpenRefund[]> {
   const filter = await purchaseFilter(flags, customer);
   const found = filter ? await findOpenRefunds(flags.data, filter) : [];
-  const open = found?.filter(({ need }) => need);
-  if (open?.length && !flags.json)
+  const open = found.filter(({ need }) => need);
+  if (open.length > 0 && !flags.json)
     console.error(
       `${open.map(describeOpenRefund).join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
     );
-  for (const unpaid of found?.filter(({ need }) => !need) ?? [])
+  for (const unpaid of found.filter(({ need }) => !need))
     console.error(
       `${describeOpenRefund(unpaid)} After the erasure, Bazaar cannot tell you who the buyer is.`,
     );
-  return open ?? [];
+  return open;
 }
 
 export async function run(flags: Flags, [customer]: readonly string[]): Promise<ExitCode> {

@@ -23,10 +23,6 @@ import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/co
 import { answersOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
 
 type Imported = components["schemas"]["Imported"];
-type CountField = "added" | "changed" | "unchanged" | "keptStocks" | "problemCount";
-/** The reply of the import route. A market that runs an older version of Bazaar sends only some fields. */
-type ImportResult = Partial<Imported> &
-  Pick<Imported, CountField | "problems" | "changes" | "ignoredColumns">;
 
 async function readImportFile(path: string): Promise<Uint8Array<ArrayBuffer>> {
   if (path === "-") return new Uint8Array(await buffer(process.stdin));
@@ -68,22 +64,14 @@ const formatValue = (field: string, value: unknown): unknown =>
  * Lists each changed value of an existing item, and then the new items. The reply's lists may be cut short:
  * - `preview` has one entry for each changed value, with its old and new state. `previewCount` counts all such values.
  * - `changes` has one entry for each item, with only the new values. `added` and `changed` count all such items.
- *
- * An older market sends no `preview`, so its changed items are listed from `changes` too.
  */
-function formatChanges({
-  preview,
-  previewCount = 0,
-  changes,
-  added,
-  changed,
-}: ImportResult): readonly string[] {
-  const valueLines = (preview ?? []).map(({ line, name, field, location, before, after }) => {
+function formatChanges({ preview, previewCount, changes, added }: Imported): readonly string[] {
+  const valueLines = preview.map(({ line, name, field, location, before, after }) => {
     const [from, to] = [before, after].map((value) => formatValue(field, value));
     return `line ${line}: changed ${name}: ${field}${location === undefined ? "" : ` at ${location}`} ${from} -> ${to}`;
   });
   const itemLines = changes
-    .filter(({ kind }) => preview === undefined || kind === "added")
+    .filter(({ kind }) => kind === "added")
     .map(({ line, name, kind, values: { terms, ...others } }) => {
       // The line already shows the item's name, so the field `name` is listed only if it differs.
       const fields = Object.entries({ ...others, ...(terms as object | undefined) }).filter(
@@ -92,8 +80,7 @@ function formatChanges({
       return `line ${line}: ${kind} ${name}: ${fields.map(([field, value]) => `${field} ${formatValue(field, value)}`).join(", ")}`;
     });
   const lines = [...valueLines, ...itemLines];
-  const fullLineCount = added + (preview ? previewCount : changed);
-  const omitted = fullLineCount - lines.length;
+  const omitted = added + previewCount - lines.length;
   return omitted > 0 ? [...lines, `and ${omitted} more`] : lines;
 }
 
@@ -108,10 +95,10 @@ function formatDelivery(
   return `the delivery ${JSON.stringify(name)} ${effect}${skippedUnits > 0 ? skippedAdvice : ""}`;
 }
 
-function formatResult(result: ImportResult, dryRun: boolean, takesAnswers: boolean): string {
+function formatResult(result: Imported, dryRun: boolean, takesAnswers: boolean): string {
   const { added, changed, unchanged, keptStocks, encoding, example: accentedWord, ignoredColumns } = result;
-  const { warnings = [], warningCount = 0, columns = {} } = result;
-  const { format = "table", sheet, skipped = 0, addedLocations = [], unknownItems = [] } = result;
+  const { warnings, warningCount, columns } = result;
+  const { format, sheet, skipped, addedLocations, unknownItems = [] } = result;
   const shown = dryRun ? [...formatChanges(result)] : [];
   // Each skipped unknown item is given the shape of a warning, so that `formatFindings` can list it.
   const unknown = unknownItems.map(({ line, name, sku }) => ({ line, warning: JSON.stringify(sku ?? name) }));
@@ -166,7 +153,7 @@ function fileFailure(
  * the file is for: `edit`, `receive` or `count`. It also decides, together with `ask`, whether most doubts about the
  * file stop the import as a question, or are only a warning:
  * - Without `job`, the market asks no questions, and takes no answers.
- * - With `job`, it asks the questions that version 0.9 already asked, so that existing scripts keep working.
+ * - With `job`, it asks only the questions that a script must answer too.
  * - With `job` and `ask`, it asks every question. `ask` is sent only from a terminal.
  */
 export async function importFile(
@@ -191,25 +178,20 @@ export async function importFile(
   for (const [name, values] of Object.entries(parameters))
     for (const value of [values ?? []].flat()) if (value !== false) query.append(name, String(value));
   const body = await readImportFile(path);
-  // `requestAsOperator` replaces `RESOURCE` with the market's name for its items, such as `stocks`.
-  const send = (querySuffix: string): Promise<Response> =>
-    requestAsOperator(flags.data, `RESOURCE/import?${query}${querySuffix}`, { method: "POST", body });
   const takesAnswers = extraParameters.job !== undefined;
-  const wantsAllQuestions = takesAnswers && process.stdout.isTTY;
-  let response = await send(wantsAllQuestions ? "&ask=true" : "");
-  // A market that still runs Bazaar 0.9 refuses the parameter `ask` with status 400, so retry without `ask`. If the
-  // request was malformed for another reason, the retry is refused too.
-  if (wantsAllQuestions && response.status === 400) response = await send("");
+  if (takesAnswers && process.stdout.isTTY) query.append("ask", "true");
+  // `requestAsOperator` replaces `RESOURCE` with the market's name for its items, such as `stocks`.
+  const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, { method: "POST", body });
   if (!response.ok) {
     const reply = (await response
       .clone()
       .json()
-      .catch(() => ({}))) as { error?: Partial<ImportResult> };
+      .catch(() => ({}))) as { error?: Partial<Imported> };
     const { problems = [], problemCount = 0 } = reply.error ?? {};
     if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
     throw fileFailure(exitCodes.failure, "Nothing was imported.", problems, problemCount);
   }
-  const { data: result } = (await response.json()) as { data: ImportResult };
+  const { data: result } = (await response.json()) as { data: Imported };
   process.stdout.write(
     flags.json ? `${JSON.stringify(result)}\n` : formatResult(result, flags["dry-run"], takesAnswers),
   );

@@ -1,12 +1,7 @@
 /** `watch`: prints the events of all processes as they happen, sorted by time. Ends with the market, or with Ctrl-C. */
 
 import { resolve } from "node:path";
-import {
-  CommandFailure,
-  type ExitCode,
-  exitCodes,
-  usageFailure,
-} from "../../lib/command-line/command-failure.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
 import { askStatus, watchSupervisor } from "../../processes/supervisor/control/control-client.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import { inTerm } from "../../protocol/process-events.ts";
@@ -101,20 +96,9 @@ export async function run(flags: FlagsOf<"watch">): Promise<ExitCode> {
     else process.stderr.write(`… ${reply.count} events were skipped, because this terminal was too slow\n`);
   };
   const level = flags.requests ? "requests" : "events";
-  const tooOld = new AbortController();
-  await watchSupervisor(resolve(flags.data), receive, {
-    level,
-    stop: tooOld.signal,
-    onStarted: (granted) =>
-      granted === level ? process.stderr.write(initialStatusLine(cluster)) : tooOld.abort(),
-  });
+  const onStarted = () => process.stderr.write(initialStatusLine(cluster));
+  await watchSupervisor(resolve(flags.data), receive, { level, onStarted });
   clearInterval(timer);
-  if (tooOld.signal.aborted)
-    throw new CommandFailure(
-      exitCodes.failure,
-      "The market's supervisor runs an older version, which cannot trace requests.",
-      ["Stop the market and start it with this version, or leave --requests out."],
-    );
   print(sorter.takeAll(), Number.POSITIVE_INFINITY);
   process.stderr.write("The market has stopped.\n");
   return exitCodes.ok;

@@ -5,7 +5,7 @@ export interface Address {
   readonly port: number;
   /** For a process on another machine: the pre-shared key that encrypts the connection to it, as hexadecimal digits. */
   readonly key?: string;
-  /** With `key`: the id of the current start of the listener's host. Absent if that host runs Bazaar 0.6 or older. */
+  /** With `key`: the id of the current start of the listener's host. */
   readonly run?: string;
   /** Set if the listener is not known to use this process's log. Such an address is never dialled. */
   readonly isUnproven?: true;

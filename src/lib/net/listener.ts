@@ -35,16 +35,14 @@ export class Listener {
 
   /**
    * Starts listening. Rejects with the operating system's error, such as EADDRINUSE. `openFilesMax` is the process's
-   * limit on open files, if known. For `admitsOlder`, see `createSecureServer`.
+   * limit on open files, if known.
    */
   static async open(
     address: Address,
     accept: (connection: Connection) => ConnectionHandler,
     openFilesMax?: number,
-    admitsOlder?: () => boolean,
   ): Promise<Listener> {
-    const server =
-      address.key === undefined ? createServer() : createSecureServer(address.key, address.run, admitsOlder);
+    const server = address.key === undefined ? createServer() : createSecureServer(address.key, address.run);
     const listener = new Listener(server, address);
     server.maxConnections = connectionLimitFor(openFilesMax, reservedFileDescriptors, connectionsMax);
     const onSocket = (socket: ByteStream): void => {

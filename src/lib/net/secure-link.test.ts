@@ -64,11 +64,10 @@ test("a peer with the wrong pre-shared key, or without TLS, can neither receive 
   assert.deepEqual(names, []);
 });
 
-test("a listener admits peers that name its run, and peers that name none only while it expects older hosts", async (t) => {
-  let admitsOlder = false;
+test("a listener admits only the peers that name its run", async (t) => {
   const accept = () => ({ frame: () => {}, closed: () => {} });
   const place = { host: "127.0.0.1", port: 0, key };
-  const listener = await Listener.open({ ...place, run: "1" }, accept, undefined, () => admitsOlder);
+  const listener = await Listener.open({ ...place, run: "1" }, accept);
   t.after(() => listener.close());
   const connects = (given: object): Promise<boolean> =>
     new Promise((resolve) => {
@@ -78,6 +77,4 @@ test("a listener admits peers that name its run, and peers that name none only w
     });
   const peers = [{ run: "1" }, { run: "2" }, {}, { run: "1", isUnproven: true }];
   assert.deepEqual(await Promise.all(peers.map(connects)), [true, false, false, false]);
-  admitsOlder = true;
-  assert.deepEqual(await Promise.all(peers.map(connects)), [true, false, true, false]);
 });

@@ -38,12 +38,11 @@ export function connectTo({ host, port, key, run, isUnproven }: Address, onReady
 
 /**
  * Creates a TLS server that emits `secureConnection` for peers that know the pre-shared `key` and name `run`, and closes
- * all other connections. Bazaar 0.6 and older name no run, and are admitted only while `admitsOlder` returns true.
+ * all other connections.
  */
-export function createSecureServer(key: string, run?: string, admitsOlder?: () => boolean): Server {
+export function createSecureServer(key: string, run?: string): Server {
   const psk = Buffer.from(key, "hex");
-  const pskCallback = (_socket: unknown, given: string) =>
-    given === pskIdentity(run) || (given === pskIdentity() && admitsOlder?.()) ? psk : null;
+  const pskCallback = (_socket: unknown, given: string) => (given === pskIdentity(run) ? psk : null);
   const server = loadTls().createServer({ ciphers, maxVersion: maxTlsVersion, pskCallback });
   // Ignore failed handshakes: each affects only its own connection, which Node closes.
   server.on("tlsClientError", () => {});

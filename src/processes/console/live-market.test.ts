@@ -16,7 +16,14 @@ async function startSupervisor(directory: string): Promise<ControlServer> {
     request: async () => ({ kind: "status", cluster: makeClusterStatus() }),
     watched: () => undefined,
   });
-  writeSupervisorFile(directory, { pid: process.pid, run: "run", socket, url: "http://127.0.0.1:9" });
+  const settings = [{ name: "card-refunds", value: null, source: "default" }] as const;
+  writeSupervisorFile(directory, {
+    pid: process.pid,
+    run: "run",
+    socket,
+    url: "http://127.0.0.1:9",
+    settings,
+  });
   return server;
 }
 

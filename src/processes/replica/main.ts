@@ -432,11 +432,8 @@ function openListeners(
       acceptPeer: openedLog.acceptPeer,
       acceptCopier: (_hello, copier) => copySource.accept(copier),
     });
-  const admitsOlder = (): boolean => host.admitsOlderHosts === true;
   const addresses = [self, ...(config.outside === undefined ? [] : [config.outside])];
-  return Promise.all(
-    addresses.map((address) => Listener.open(address, accept, host.openFilesMax, admitsOlder)),
-  );
+  return Promise.all(addresses.map((address) => Listener.open(address, accept, host.openFilesMax)));
 }
 
 /**

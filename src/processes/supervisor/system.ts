@@ -281,10 +281,6 @@ async function launchMarket(startup: StartupContext, down: () => Promise<void>):
     ...resolveTokens(directory, options.host, options.forgetsToken),
     tokenHash: storedTokenHash(directory),
   };
-  // Subcommands normally authenticate with `localToken`, which older front-ends do not accept. So if the market has a
-  // generated token, let the subcommands use that instead.
-  if (cluster.tokenFile !== undefined && cluster.token !== undefined)
-    saveSupervisorFile(startup, control, url, cluster.token);
   const { tokenHash } = cluster;
   if (tokenHash !== undefined || options.forgetsToken) await options.hosts?.shareToken(tokenHash);
 

@@ -79,13 +79,12 @@ type RecoverOptions = Pick<ArchiveRestore, "served" | "servedEarlier" | "isTempo
   readonly notesLocation?: string | undefined;
 };
 
-/** Adds the flags of `restore`. `--rules` gives a backup an earlier version of the market's rules, for a downgrade. */
+/** Adds the flags of `restore`. */
 type SourceFlags = RecoverOptions & {
   readonly data: string;
   readonly until: string | undefined;
   readonly check?: boolean;
   readonly staging?: boolean;
-  readonly rules?: number | undefined;
   readonly undo?: readonly string[];
 };
 
@@ -108,7 +107,7 @@ export async function openSource(
 
 function openFileOrArchive(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
   if (isArchiveLocation(path)) return openArchiveSource(path, flags, output);
-  if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, flags, output);
+  if (flags.until === undefined && !flags.undo?.length) return openBackupFileSource(path, output);
   throw usageFailure(
     `${flags.until === undefined ? "--undo" : "--until"} needs an archive, but ${path} is not a directory or a URL.`,
     "Give the directory or URL that was passed to `up --archive`.",
@@ -117,10 +116,9 @@ function openFileOrArchive(path: string, flags: SourceFlags, output: RestoreOutp
 
 async function openBackupFileSource(
   path: string,
-  { rules }: SourceFlags,
   { print, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
-  const { file, backup } = await openBackupFile(path, progress, rules);
+  const { file, backup } = await openBackupFile(path, progress);
   const { origin, contents, state } = backup;
   print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
   return {

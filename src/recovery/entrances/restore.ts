@@ -4,7 +4,6 @@
  */
 
 import { resolve } from "node:path";
-import { latestRules } from "../../app/schema.ts";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
@@ -27,8 +26,8 @@ import { type RestoreOutput, type Say, withProgress } from "../sources/restore-p
 export { sayWithProgress } from "../sources/restore-progress.ts";
 
 /**
- * The flags of `restore` (docs/reference/commands.md). `orders` is the number of order replicas, `rules` an earlier rules
- * version for a downgrade, and `replaces` the old market's log, which the restore seals. `staging` makes a copy for tests.
+ * The flags of `restore` (docs/reference/commands.md). `orders` is the number of order replicas, and `replaces`
+ * the old market's log, which the restore seals. `staging` makes a copy for tests.
  * `undo` names later changes not to repeat. `keep-log` rebuilds the existing market's databases, and creates no market.
  */
 interface Flags {
@@ -38,7 +37,6 @@ interface Flags {
   readonly "keep-log": boolean;
   readonly until: string | undefined;
   readonly undo: readonly string[];
-  readonly rules?: number | undefined;
   readonly orders: string | undefined;
   readonly "host-name": string | undefined;
   readonly log: RestoreTarget["log"] | undefined;
@@ -53,11 +51,6 @@ export function restore(
 ): Promise<string> {
   if (flags.replaces && (flags["keep-log"] || flags.staging))
     throw usageFailure("--staging and --keep-log replace no market.", "Leave --replaces out.");
-  if (flags.rules !== undefined && (flags["keep-log"] || flags.check || isArchiveLocation(path)))
-    throw usageFailure(
-      "--rules needs a backup file, and cannot be combined with --keep-log or --check.",
-      `Make the file with ${quoteCommand("backup", "FILE")}, as docs/upgrade.md#going-back describes.`,
-    );
   if (flags["keep-log"]) return withProgress(say, (output) => restoreKeepingLog(path, flags, output), print);
   return withProgress(say, (output) => retryIfPruned(() => checkOrRestore(path, flags, output), say), print);
 }
@@ -148,9 +141,7 @@ async function createMarket(source: RestoreSource, flags: Flags, output: Restore
     externalLog === undefined
       ? ""
       : "URL is the new address; --join URL works too. Other hosts join it with empty directories.\n";
-  if ((flags.rules ?? latestRules) === latestRules) return startAdvice + joinAdvice + settingsAdvice;
-  const downgradeAdvice = `restored to ${directory}, under rules ${flags.rules}\nDo not start it with this version, which would adopt its newest rules. First install the earlier version${isStaging ? "" : ", and give it an empty archive"} (docs/upgrade.md#going-back).\n`;
-  return downgradeAdvice + joinAdvice + (isStaging ? settingsAdvice : "");
+  return startAdvice + joinAdvice + settingsAdvice;
 }
 
 /**

@@ -7,7 +7,6 @@ import { systemErrorCode } from "../../lib/failure.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
 import { parseTimelineLocation } from "../../storage/archive/reading/find-market.ts";
 import { BackupDamaged } from "../../storage/backup/chunks.ts";
-import { withEarlierRules } from "../../storage/backup/earlier-rules.ts";
 import { type CheckedBackup, checkBackup } from "../../storage/backup/restore.ts";
 import type { RestoreProgressReporter } from "./restore-progress.ts";
 
@@ -24,23 +23,17 @@ function isDirectory(path: string): boolean {
   }
 }
 
-/**
- * Opens and verifies a backup. The caller closes `file`. `rulesVersion` (`--rules`) lowers the version of the market's
- * rules, so that an earlier release can run the restored market. Throws `CommandFailure` if the backup is unreadable or
- * damaged, or does not fit that version.
- */
+/** Opens and verifies a backup. The caller closes `file`. Throws `CommandFailure` if the backup is unreadable or damaged. */
 export async function openBackupFile(
   path: string,
   progress: RestoreProgressReporter,
-  rulesVersion?: number,
 ): Promise<{ readonly file: FileHandle; readonly backup: CheckedBackup }> {
   const file = await withAccessTo(path, () => open(path, "r")).catch((error: Error) => {
     if (systemErrorCode(error) === undefined) throw error;
     throw usageFailure(`${path} cannot be read: ${error.message}.`);
   });
   try {
-    const backup = await checkBackup(progress.trackFile(file, "checking"));
-    return { file, backup: rulesVersion === undefined ? backup : withEarlierRules(backup, rulesVersion) };
+    return { file, backup: await checkBackup(progress.trackFile(file, "checking")) };
   } catch (error) {
     await file.close();
     if (!(error instanceof BackupDamaged)) throw error;

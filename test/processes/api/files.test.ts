@@ -5,7 +5,6 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
 import { call } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { root } from "../../../scripts/check.ts";
@@ -17,7 +16,6 @@ import {
 import { writeShop } from "../../../src/cli/new-shop/shop-files.ts";
 import { BazaarClient } from "../../../src/client/client.ts";
 import { quoteForShell } from "../../../src/lib/quote-for-shell.ts";
-import { checkOutRelease, needsRelease, programPaths } from "../../payouts/old-release.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "../market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
@@ -87,21 +85,6 @@ function receiveOnTerminal(data: string, words: readonly string[]) {
     encoding: "utf8",
   });
 }
-
-test("`receive` on a terminal adds a delivery to a market of 0.9, which does not know `ask`", {
-  skip: needsTerminal.skip || needsRelease("0.9").skip,
-}, async (t) => {
-  const entry = fileURLToPath(`${checkOutRelease(t, "0.9", programPaths)}bin/bazaar.mjs`);
-  const market = await startMarket(t, { standalone: true, entry });
-  const refused = await call(`${market.url}/stocks/import?job=count&ask=true`, { method: "POST", body: {} });
-  assert.equal(refused.status, 400);
-  const note = writeTestFile("fish.csv", "name,quantity\nFishCo,2\n");
-  const { status, stdout } = receiveOnTerminal(market.data, [note, "--delivery", "F1"]);
-  assert.equal(status, 0, stdout);
-  assert.match(stdout, /the delivery "F1" added 2 units/);
-  // The program's files must outlive its processes.
-  await market.close();
-});
 
 test(
   "`receive` asks a person on a terminal about an unknown unit, and only warns a script",

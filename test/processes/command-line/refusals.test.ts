@@ -78,7 +78,7 @@ test("a subcommand times out if the supervisor does not answer, and prints the s
   const socket = join(directory, "control.sock");
   const silent = createServer((connection) => connection.resume()).listen(socket);
   t.after(() => silent.close());
-  writeSupervisorFile(directory, { pid: 4_711, run: "", socket, url: "" });
+  writeSupervisorFile(directory, { pid: 4_711, run: "", socket, url: "", settings: [] });
   await assert.rejects(askSupervisor(directory, { verb: "status" }, 100), (error: CommandFailure) => {
     assert.match(error.message, /has not answered within 0.1 s/);
     assert.match(`${error.advice}`, /process 4711/);

@@ -55,17 +55,6 @@ test("every command in a shop's folder means the market that bazaar.json names",
   assert.match(await stderrOf("bazaar status"), /"data" cannot be read from bazaar.json/);
   writeSettings('{ "prot": 1 "data": "live" }');
   await folder.run("bazaar down");
-
-  for (const words of [
-    "archive --rules 14",
-    "shop.bak --keep-log --rules 14",
-    "shop.bak --check --rules 14",
-    "shop.bak --rules 13",
-  ]) {
-    const { code, stderr } = await folder.attempt(`bazaar restore ${words} --data refused`);
-    assert.deepEqual([code, existsSync(join(folder.directory, "refused"))], [2, false], stderr);
-    assert.match(stderr, /upgrade.md#going-back/);
-  }
 });
 
 test("an operator whose shop has lost its data directory is led to the archive", async (t) => {

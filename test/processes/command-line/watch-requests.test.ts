@@ -1,19 +1,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../../lab/harness/http.ts";
-import { bazaar, bazaarScriptPath, collectOutput } from "../../../lab/harness/processes.ts";
+import { bazaarScriptPath, collectOutput } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../../src/processes/supervisor/children/logged-events.ts";
-import {
-  chooseSocketPath,
-  writeSupervisorFile,
-} from "../../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { isRequestEvent } from "../../../src/protocol/request-events.ts";
-import { registerCleanup, startMarket, temporaryDirectory } from "../market.test-support.ts";
+import { registerCleanup, startMarket } from "../market.test-support.ts";
 
 test("`bazaar watch --requests` prints the steps of each request without revealing customer names or other client input", async (t) => {
   const market = await startMarket(t, { words: ["--standalone", "--dialect", "asterix"] });
@@ -62,22 +56,4 @@ test("`bazaar watch --requests` prints the steps of each request without reveali
     others.filter(({ event }) => isRequestEvent(event)),
     [],
   );
-});
-
-test("`watch --requests` fails with an explanation if the supervisor is too old (version 0.4) to trace requests", async (t) => {
-  const data = temporaryDirectory(t);
-  const socket = chooseSocketPath(data);
-  const replies = [
-    { kind: "status", cluster: { market: "stocks", processes: [] } },
-    { kind: "done", message: "watching" },
-  ];
-  const server = createServer((client) =>
-    client.once("data", () => client.end(`${JSON.stringify(replies.shift())}\n`)),
-  );
-  registerCleanup(t, () => server.close());
-  await once(server.listen(socket), "listening");
-  writeSupervisorFile(data, { pid: process.pid, run: "", socket, url: "" });
-  const { code, stderr } = await bazaar("watch", "--requests", "--data", data);
-  assert.match(stderr, /older version, which cannot trace requests/);
-  assert.equal(code, 1);
 });

@@ -1,11 +1,10 @@
-/** Follows the guides to installing, upgrading and recovering Bazaar, and to its tools. Each command is taken from its page. */
+/** Follows the guides to installing and recovering Bazaar, and to its tools. Each command is taken from its page. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bazaarScenario } from "../../../lab/demo/bazaar-scenario.ts";
 import { call, dataOf } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import manifest from "../../../package.json" with { type: "json" };
-import { latestRules } from "../../../src/app/schema.ts";
 import { parseCommandLine } from "../../../src/cli/arguments/parse.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
@@ -15,7 +14,6 @@ import {
   skipWithoutPostgres,
 } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { findPostgresPrograms } from "../../../src/replication/external/postgres/postgres-programs.test-support.ts";
-import { needsRelease, releaseCommits } from "../../payouts/old-release.ts";
 import { codeBlock, GuideReader, inlineCommand, readGuide } from "../guide-reader.test-support.ts";
 import { showsOutput } from "../guide-steps.test-support.ts";
 import { registerCleanup } from "../market.test-support.ts";
@@ -38,45 +36,6 @@ test("docs/install.md installs the command into a project", async (t) => {
   await reader.type(codeBlock("install", "npm pack"));
   assert.equal(await reader.type(codeBlock("install", "alias")), `${manifest.version}\n`);
 });
-
-test(
-  "docs/upgrade.md upgrades a shop from 0.8, and goes back to its backup",
-  needsRelease("0.8"),
-  async (t) => {
-    const reader = await GuideReader.open(t);
-    const { directory } = reader.terminal;
-    const install = (from: string) =>
-      reader.type(`ln -sf '${from}/bin/bazaar.mjs' '${directory}/.bin/bazaar'`);
-    const run = (words: string) => reader.type(inlineCommand("upgrade", words));
-    const up = `${inlineCommand("upgrade", "up --config")} --standalone`;
-    await reader.type(`mkdir old; ln -s '${root}node_modules' old
-    git -C '${root}' archive ${releaseCommits["0.8"]} bin src package.json | tar -x -C old`);
-    await install(`${directory}/old`);
-    await reader.openShop(up);
-    const token = await reader.addKey("bazaar key add web --scope checkout");
-    await placeOrder(reader, token, "Mug");
-
-    assert.equal(await run("--version"), "0.8.0\n");
-    await run("backup");
-    await run("down");
-    await install(root);
-    await reader.type(up);
-    await eventually(
-      "the new rules",
-      async () => new RegExp(`"rules": ?${latestRules}`).test(await run("status --json")),
-      60_000,
-    );
-    await run("doctor");
-    assert.equal(await placeOrder(reader, token, "Mug"), 1);
-
-    await reader.type(codeBlock("upgrade", "bazaar export orders"));
-    await install(`${directory}/old`);
-    reader.replacements.set("--port 8001", "--standalone");
-    await reader.type(codeBlock("upgrade", "bazaar restore before-upgrade.bak"));
-    const newToken = await reader.addKey("bazaar key add new --scope admin");
-    assert.equal(await placeOrder(reader, newToken, "Mug"), 1);
-  },
-);
 
 test("docs/recovery.md keeps 7 orders after PostgreSQL comes back with 5", {
   skip: skipWithoutPostgres,

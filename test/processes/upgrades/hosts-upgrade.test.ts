@@ -1,5 +1,5 @@
 /**
- * Upgrades three hosts of 0.9 one by one, as docs/several-machines.md describes, while that release's client and payout
+ * Upgrades three hosts of 1.0 one by one, as docs/several-machines.md describes, while that release's client and payout
  * program work through a load balancer. The log is on a real etcd, and the load balancer is Caddy.
  */
 import assert from "node:assert/strict";
@@ -27,8 +27,8 @@ import { skipWithoutProxy, startProxy } from "../proxy.test-support.ts";
 import { ShopFolder } from "../shop-folder.test-support.ts";
 import { operatorToken, restartWithinMs, UpgradeLoad } from "./upgrade-load.test-support.ts";
 
-const oldRules = 14;
-const skip = skipWithoutEtcd || skipWithoutProxy("caddy") || needsRelease("0.9").skip;
+const oldRules = 15;
+const skip = skipWithoutEtcd || skipWithoutProxy("caddy") || needsRelease("1.0").skip;
 
 interface Host {
   readonly folder: ShopFolder;
@@ -50,7 +50,8 @@ async function prepareHost(
     }),
   );
   folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
-  await folder.run("bazaar init . --name Shop --currency EUR --shipping yes < /dev/null");
+  // The payout program refunds only payments in the market's currency, and the load pays in dollars.
+  await folder.run("bazaar init . --name Shop --currency USD --shipping yes < /dev/null");
   const start =
     `export BAZAAR_SECRET=${"ab".repeat(32)} BAZAAR_TOKEN=${quoteForShell(operatorToken)} BAZAAR_PORT=${await choosePort()}\n` +
     `bazaar up --config bazaar.json --host-name ${name} --create-on a --join ${shared.engineUrl} ` +
@@ -92,10 +93,10 @@ async function untilRules({ folder }: Host, adopted: number): Promise<void> {
   await eventually(`rules ${adopted} on all hosts`, isReached, restartWithinMs);
 }
 
-test("three hosts of 0.9 are upgraded under load, and no order or refund is lost or repeated", {
+test("three hosts of 1.0 are upgraded under load, and no order or refund is lost or repeated", {
   skip,
 }, async (t) => {
-  const release = checkOutRelease(t, "0.9", programPaths);
+  const release = checkOutRelease(t, "1.0", programPaths);
   const etcd = await EtcdCluster.start(1);
   registerCleanup(t, () => etcd.close());
   const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };
@@ -126,4 +127,24 @@ test("three hosts of 0.9 are upgraded under load, and no order or refund is lost
   assert.equal(checked.code, 0, checked.stdout + checked.stderr);
   for (const { folder } of hosts)
     assert.deepEqual(unexpectedExits(readLoggedEvents(join(folder.directory, "data/logs")), new Set()), []);
+});
+
+test("a host refuses to start beside one before 1.0, and starts once that has stopped", {
+  skip: skipWithoutEtcd || needsRelease("0.9").skip,
+}, async (t) => {
+  const release = checkOutRelease(t, "0.9", programPaths);
+  const etcd = await EtcdCluster.start(1);
+  registerCleanup(t, () => etcd.close());
+  const shared = { engineUrl: etcd.url(), archive: join(temporaryDirectory(t), "archive") };
+  const [a, b] = [await prepareHost(t, release, "a", shared), await prepareHost(t, release, "b", shared)];
+  await startHost(a);
+  b.folder.install(bazaarScriptPath);
+  const { code, stderr } = await b.folder.attempt(b.start.replace("bazaar up", "timeout 120 bazaar up"));
+  assert.match(stderr, /before 1\.0.*: a\..*Stop the market/s);
+  assert.equal(code, 2);
+  assert.equal((await a.folder.json<ClusterStatus>("status")).processes[0]?.rules, 14);
+
+  a.folder.install(bazaarScriptPath);
+  await a.folder.run("bazaar down");
+  for (const host of [a, b]) await startHost(host);
 });

@@ -1,5 +1,5 @@
 /**
- * A shop that keeps working with an earlier release's programs while its market is upgraded. Buyers order and staff
+ * A shop that keeps working with the previous release's programs while its market is upgraded. Buyers order and staff
  * refund with that release's client, and the payout program of its manual pays through a mock of Stripe. The load keeps
  * its own ledger of what the market has acknowledged.
  */
@@ -37,13 +37,22 @@ interface Programs {
   /** Reads without a key, as a buyer's browser does. */
   readonly visitor: BazaarClient;
   readonly shop: BazaarClient;
+  readonly operator: BazaarClient;
   readonly stripe: StripeStandIn;
   readonly payouts: ReturnType<typeof startManualProgram>;
 }
 
 const paidOutMinor = ({ refunds }: Session): number => refunds.reduce((sum, { amount }) => sum + amount, 0);
 
+const readSettings = async (operator: BazaarClient) => ({
+  access: await operator.access(),
+  itemDefaults: await operator.itemDefaults(),
+});
+type Settings = Awaited<ReturnType<typeof readSettings>>;
+
 export class UpgradeLoad {
+  /** The market's access and item defaults before the upgrade. */
+  readonly settings: Settings;
   readonly #programs: Programs;
   /** In the order of their acknowledgements. */
   readonly #sales: Sale[] = [];
@@ -54,7 +63,8 @@ export class UpgradeLoad {
   #cancellationsSent = 0;
   #isStopped = false;
 
-  private constructor(programs: Programs) {
+  private constructor(programs: Programs, settings: Settings) {
+    this.settings = settings;
     this.#programs = programs;
     this.#workers = [
       this.#repeat(buyerPauseMs, () => this.#buy()),
@@ -85,7 +95,8 @@ export class UpgradeLoad {
     registerCleanup(t, () => stripe.close());
     const payouts = startManualProgram(t, release, url, await addKey("payouts"), stripe);
     registerCleanup(t, payouts.stop);
-    const load = new UpgradeLoad({ visitor: connect(), shop: connect(await addKey("web")), stripe, payouts });
+    const programs = { visitor: connect(), shop: connect(await addKey("web")), operator, stripe, payouts };
+    const load = new UpgradeLoad(programs, await readSettings(operator));
     registerCleanup(t, () => {
       load.#isStopped = true;
     });
@@ -94,7 +105,7 @@ export class UpgradeLoad {
 
   /**
    * Waits until an order that begins after this call has been refunded at Stripe, and a further cancellation has been
-   * paid. Throws if a request has failed, or the payout program has exited.
+   * paid. Throws if a request has failed, the payout program has exited, or the market's settings have changed.
    */
   async untilMoreIsPaidOut(): Promise<void> {
     const { stripe, payouts } = this.#programs;
@@ -106,6 +117,11 @@ export class UpgradeLoad {
       const newPayments = payments().slice(paymentsBefore);
       return newPayments.some((each) => paidOutMinor(each) > 0) && fullyRefunded() > fullyRefundedBefore;
     });
+    await this.verifySettings();
+  }
+
+  async verifySettings(): Promise<void> {
+    assert.deepEqual(await readSettings(this.#programs.operator), this.settings);
   }
 
   /** Stops buyers and staff, and compares the market and Stripe with the ledger. Returns a line with the counts. */

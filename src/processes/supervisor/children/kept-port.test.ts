@@ -17,8 +17,8 @@ import { unattendedMsMax } from "./kept-port.ts";
 import { ProcessLog } from "./process-log.ts";
 import { SupervisedProcess } from "./supervised-process.ts";
 
-/** What a run does. `old` binds the port whatever it is offered, as a front-end of 0.9 does. */
-type Behavior = "shares" | "old" | "fails" | "crashes" | "hangs";
+/** What a run does. */
+type Behavior = "shares" | "fails" | "crashes" | "hangs";
 
 const frontendScript = `
 const behavior = require("node:fs").readFileSync(process.argv[1], "utf8");
@@ -31,7 +31,7 @@ process.on("message", ({ kind, config }) => {
   if (kind !== "start") return;
   const server = require("node:net").createServer((socket) => socket.end(behavior));
   server.listen(config.listen, () => {
-    if (behavior === "shares") process.send({ kind: "keep-port" }, server._handle);
+    process.send({ kind: "keep-port" }, server._handle);
     process.send({ kind: "ready" });
   });
 });
@@ -74,14 +74,8 @@ async function restartAs(t: TestContext, behavior: Behavior) {
   writeFileSync(behaviorFile, behavior);
   frontend.kill(false);
   await once(events, "process-started");
-  return { frontend, events, startSharing, dial: () => connect(listen) };
+  return { events, startSharing, dial: () => connect(listen) };
 }
-
-test("a front-end of 0.9 can bind the port that was kept for it, at its first attempt", async (t) => {
-  const { frontend, events, dial } = await restartAs(t, "old");
-  await once(events, "process-ready");
-  assert.deepEqual([await text(dial()), frontend.restarts], ["old", 1]);
-});
 
 for (const behavior of ["fails", "crashes"] as const) {
   test(`the port is closed if the front-end ${behavior} at its start, and opens when it is started again`, async (t) => {

@@ -13,10 +13,6 @@
  *
  * The socket travels as Node's bare handle. If it travelled as a `net.Server`, the supervisor would accept connections
  * too, and the backlog would fall to 511.
- *
- * A supervisor of 0.9 neither asks for the socket nor offers one, so each run binds the port. A front-end of 0.9
- * ignores the offer, which is a field of a `ping`. Its plain `pong` makes the supervisor close the socket, before the
- * front-end is configured and binds the port.
  */
 
 import type { ListeningSocket } from "../../../lib/net/listening-socket.ts";

@@ -84,7 +84,6 @@ export class SupervisedProcessHost implements ProcessHost {
   repeatedCrash: Crash | undefined;
   takeKeptPort: ProcessHost["takeKeptPort"];
   tracesRequests = false;
-  admitsOlderHosts = false;
   #name = "";
   #highestPosition = 0;
   #lastFitness: { readonly fitness: LeaderFitness; readonly untilMs: number } = {
@@ -92,7 +91,7 @@ export class SupervisedProcessHost implements ProcessHost {
     untilMs: 0,
   };
   #watched = false;
-  #supervisorHandlesSignals = false;
+  #isStarted = false;
   #runningRole: RunningProcess | undefined;
   #warmUpRole: ScratchRole | undefined;
   #stopping = false;
@@ -110,9 +109,9 @@ export class SupervisedProcessHost implements ProcessHost {
     channel.listen({
       message: (message, handle) => this.#receive(message, handle),
       signalled: () => {
-        // On SIGTERM or SIGHUP, notify the supervisor and wait to be told to stop. An older supervisor does not
-        // understand `told-to-end`, so in that case stop at once.
-        if (this.#supervisorHandlesSignals) this.#send({ kind: "told-to-end" });
+        // On SIGTERM or SIGHUP, notify the supervisor and wait to be told to stop. A process that has not been
+        // started has no work to finish.
+        if (this.#isStarted) this.#send({ kind: "told-to-end" });
         else void this.#stop();
       },
     });
@@ -190,7 +189,7 @@ export class SupervisedProcessHost implements ProcessHost {
   #receive(message: ToProcess, handle: unknown): void {
     switch (message.kind) {
       case "start":
-        this.#supervisorHandlesSignals = message.hearsSignals === true;
+        this.#isStarted = true;
         this.#name = message.config.name;
         void this.#run(message.config);
         return;
@@ -204,7 +203,6 @@ export class SupervisedProcessHost implements ProcessHost {
         this.repeatedCrash = message.crash;
         return;
       case "fitness":
-        this.admitsOlderHosts = message.admitsOlderHosts === true;
         this.#lastFitness = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
         return;
       case "drain":

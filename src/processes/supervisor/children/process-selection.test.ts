@@ -21,16 +21,14 @@ import { Supervisor } from "./supervisor.ts";
  */
 const fakeReplicaScript = `
 const { existsSync, writeFileSync } = require("node:fs");
-const [, id, handedOver, knownRules] = process.argv;
+const [, id, handedOver] = process.argv;
 const leads = () => id === (existsSync(handedOver) ? "3" : "1");
 process.on("message", ({ kind, ticket }) => {
   if (kind === "stop") process.exit(0);
   if (kind === "ask-status") {
     const status = { role: "order", state: leads() ? "leader" : "follower", term: id === "3" && leads() ? 2 : 1 };
-    if (knownRules !== undefined) status.knownRules = Number(knownRules);
     process.send({ kind: "status", ticket, status });
   }
-  if (kind === "lead-on" && knownRules === undefined) process.exit(1);
   if (kind === "lead-on") {
     const leadsOn = id !== "1" && leads();
     if (id === "1") writeFileSync(handedOver, "");
@@ -41,25 +39,12 @@ process.on("disconnect", () => process.exit(1));
 process.send({ kind: "ready" });
 `;
 
-/**
- * Starts a supervisor with three fake replicas, during a leadership transfer. Without `knownRules`, the replicas
- * imitate an older release, which exits on a `lead-on` request because it does not know that request.
- */
-async function startDuringLeadershipTransfer(
-  t: TestContext,
-  ...knownRules: readonly string[]
-): Promise<Supervisor> {
+/** Starts a supervisor with three fake replicas, during a leadership transfer. */
+async function startDuringLeadershipTransfer(t: TestContext): Promise<Supervisor> {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-named-"));
   const plans = [1, 2, 3].map((id) => {
     const name = `order-${id}`;
-    const command = [
-      process.execPath,
-      "-e",
-      fakeReplicaScript,
-      `${id}`,
-      join(directory, "handed-over"),
-      ...knownRules,
-    ];
+    const command = [process.execPath, "-e", fakeReplicaScript, `${id}`, join(directory, "handed-over")];
     const log = new ProcessLog(join(directory, `${name}.log`), name);
     return { name, role: "order", id, host: "127.0.0.1", port: 0, command, log } as const;
   });
@@ -88,7 +73,7 @@ const controlledMarket = (supervisor: Supervisor): ControlledMarket => ({
 });
 
 test("during a leadership transfer, `cut leader` cuts the links of the new leader", async (t) => {
-  const supervisor = await startDuringLeadershipTransfer(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t);
   const request = { verb: "cut", a: "leader", b: "followers", oneWay: true } as const;
   const reply = await handleControlRequest(controlledMarket(supervisor), request);
   assert.deepEqual(supervisor.links.cuts, [
@@ -99,25 +84,18 @@ test("during a leadership transfer, `cut leader` cuts the links of the new leade
 });
 
 test("if leadership is being transferred, `kill leader` kills the replica that takes over", async (t) => {
-  const supervisor = await startDuringLeadershipTransfer(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t);
   const request = { verb: "kill", name: "leader", stayDown: true } as const;
   const reply = await handleControlRequest(controlledMarket(supervisor), request);
   assert.match(reply.kind === "done" ? reply.message : "", /^order-3 was killed/);
 });
 
 test("while there is no leader, `start followers` names the replicas that are down and suggests `start all`", async (t) => {
-  const supervisor = await startDuringLeadershipTransfer(t, "2");
+  const supervisor = await startDuringLeadershipTransfer(t);
   for (const name of ["order-1", "order-3"]) supervisor.process(name)?.kill(true);
   while (supervisor.processes.some(({ pid }, i) => i !== 1 && pid !== undefined)) await sleep(5);
   assert.match(
     String(processesNamed("followers", supervisor.processes, null)),
     /no leader.*order-1, order-3 are down.*`bazaar start all`/,
   );
-});
-
-test("during a leadership transfer, `kill leader` kills the outgoing leader immediately if it runs an older Bazaar version", async (t) => {
-  const supervisor = await startDuringLeadershipTransfer(t);
-  const request = { verb: "kill", name: "leader", stayDown: true } as const;
-  const reply = await handleControlRequest(controlledMarket(supervisor), request);
-  assert.match(reply.kind === "done" ? reply.message : "", /^order-1 was killed/);
 });

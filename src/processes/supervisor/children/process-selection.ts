@@ -24,10 +24,7 @@ const keepLeadingMs = 1_000;
 async function awaitStableLeader(supervisor: Supervisor): Promise<string | null> {
   const untilMs = performance.now() + leaderTimeoutMs;
   for (;;) {
-    const { leader, processes } = await supervisor.status();
-    // A leader without `knownRules` runs an older version. Do not ask it to keep leading, because the unknown `lead-on`
-    // message would make it exit.
-    if (processes.some(({ name, knownRules }) => name === leader && knownRules === undefined)) return leader;
+    const { leader } = await supervisor.status();
     if (leader !== null) {
       const response = await supervisor.process(leader)?.ask("lead-on", { forMs: keepLeadingMs });
       if (response?.leadsOn === true) return leader;

@@ -252,7 +252,7 @@ export class SupervisedProcess {
     });
     if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid, run: this.plan.run });
     this.#owner.changed();
-    // The offer is a `ping`, because front-ends of every version answer that before they are configured.
+    // The front-end is configured only after it has answered the offer, or it would bind the port itself.
     this.#isOfferingPort = this.#keptPort.isOpen;
     if (this.#isOfferingPort) this.#send({ kind: "ping", offersPort: true });
     else this.#sendConfigMessages();
@@ -263,10 +263,8 @@ export class SupervisedProcess {
       this.#send(setting);
   }
 
-  #finishPortOffer(isWanted: boolean): void {
+  #finishPortOffer(): void {
     this.#isOfferingPort = false;
-    // A front-end of 0.9 binds the port itself, which fails while the kept socket is open.
-    if (!isWanted) this.#keptPort.close();
     this.#sendConfigMessages();
   }
 
@@ -429,7 +427,7 @@ export class SupervisedProcess {
         return;
       }
       case "pong":
-        if (this.#isOfferingPort) this.#finishPortOffer(message.wantsPort === true);
+        if (this.#isOfferingPort) this.#finishPortOffer();
         else this.connections.recordResponse(message.isFull);
         return;
       case "keep-port":

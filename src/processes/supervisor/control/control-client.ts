@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import { quoteCommand } from "../../../lib/command-to-type.ts";
 import { LineReader } from "../../../lib/line-reader.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import type { WatchLevel } from "../../../protocol/request-events.ts";
@@ -109,20 +110,28 @@ export async function askSupervisorOrThrow(data: string, request: ControlRequest
   return reply;
 }
 
+/** A supervisor does not name its version. It records all settings that it knows, and 1.0 was the first to know this one. */
+const settingSince1 = "card-refunds";
+
+/** Throws `CommandFailure` if the supervisor is older than 1.0. `down` does not ask for the status, so it stops any version. */
 export async function askStatus(data: string): Promise<ClusterStatus> {
+  const file = readSupervisorFile(resolvePath(data));
   const reply = await askSupervisorOrThrow(data, { verb: "status" });
-  if (reply.kind === "status") return reply.cluster;
-  throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
+  if (reply.kind !== "status")
+    throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
+  if (file === undefined || file.settings.some(({ name }) => name === settingSince1)) return reply.cluster;
+  throw new CommandFailure(
+    exitCodes.failure,
+    `The market in ${resolvePath(data)} was started by a version before 1.0, which cannot work together with this one.`,
+    [`Stop the market with ${quoteCommand("down")}, and start it with this version (docs/upgrade.md).`],
+  );
 }
 
 interface WatchOptions {
   readonly stop?: AbortSignal;
   readonly level?: WatchLevel;
-  /**
-   * Called when the supervisor begins to send events, with the level of detail that it grants. An older supervisor
-   * always grants `events`.
-   */
-  readonly onStarted?: (granted: WatchLevel) => void;
+  /** Called when the supervisor begins to send events. */
+  readonly onStarted?: () => void;
 }
 
 /**
@@ -137,7 +146,7 @@ export async function watchSupervisor(
   const request = { verb: "watch", requests: level === "requests" } as const;
   const take = (reply: ControlReply): "more" => {
     if (reply.kind === "event" || reply.kind === "dropped") receive(reply);
-    else if (reply.kind === "done") onStarted?.(reply.level ?? "events");
+    else if (reply.kind === "done") onStarted?.();
     return "more";
   };
   await sendAndReceive(

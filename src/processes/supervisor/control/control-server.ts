@@ -66,10 +66,9 @@ export class ControlServer {
   /** Opens an encrypted server for the supervisors of other hosts. `createSecureServer` says whom it admits. */
   static async openToHosts(
     { host, port, key, run }: SecureAddress,
-    admitsOlder: () => boolean,
     events: ControlEvents,
   ): Promise<ControlServer> {
-    const server = createSecureServer(key, run, admitsOlder);
+    const server = createSecureServer(key, run);
     const control = new ControlServer("", server, events);
     server.on("secureConnection", (socket: Socket) => control.#accept(socket));
     await listen(server, { host, port });

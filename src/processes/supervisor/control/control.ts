@@ -31,8 +31,7 @@ const requestFieldValidators = {
   status: {},
   digests: {},
   /**
-   * `watch` streams events. If `requests` is true, the stream includes events about individual HTTP requests. Older
-   * clients do not send that field, and older supervisors ignore it.
+   * `watch` streams events. If `requests` is true, the stream includes events about individual HTTP requests.
    */
   watch: { requests: isOptionalBoolean },
   kill: { name: isString, stayDown: isBoolean },
@@ -55,7 +54,7 @@ const requestFieldValidators = {
    */
   drain: { on: isBoolean },
   metrics: {},
-  /** Counts the servers of etcd or PostgreSQL. Older supervisors refuse it. */
+  /** Counts the servers of etcd or PostgreSQL. */
   "engine-servers": {},
   /** Replaces the rules that cut or slow network links. Only supervisors send this request, to each other. */
   links: { rules: isLinkRules },
@@ -94,7 +93,7 @@ export type ControlReply =
       /** Absent if the engine could not be asked. */
       readonly isPasswordUnused?: boolean | undefined;
     }
-  /** `message` says what was done. `level` is what a watcher will receive; older supervisors send none. */
+  /** `message` says what was done. `level` is what a watcher will receive. */
   | { readonly kind: "done"; readonly message: string; readonly level?: WatchLevel }
   /** `message` says why the request could not be carried out. */
   | { readonly kind: "refused"; readonly message: string }

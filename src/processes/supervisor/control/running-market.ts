@@ -1,11 +1,10 @@
 /** A client for the public API of the market that runs in a data directory. */
 
 import { randomUUID } from "node:crypto";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { bypassProxy } from "../../../lib/bypass-proxy.ts";
 import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
-import { readTextFile } from "../../../lib/files/text-file.ts";
 import { parseJsonObject } from "../../../lib/json-object.ts";
 import { readClusterFile } from "../data-directory/data-directory.ts";
 import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
@@ -27,19 +26,13 @@ export async function runningMarketUrl(data: string): Promise<string> {
  * stops.
  */
 export function operatorToken(data: string): string | undefined {
-  return (
-    process.env.BAZAAR_TOKEN ||
-    readSupervisorFile(resolve(data))?.localToken ||
-    // An older supervisor does not record `localToken`, so fall back to the market's token file.
-    readTextFile(join(data, "token"))?.trim()
-  );
+  return process.env.BAZAAR_TOKEN || readSupervisorFile(resolve(data))?.localToken;
 }
 
 /** Sends a request to the market's API. `path` is what follows `/api/`. */
 export type OperatorClient = (path: string, init?: RequestInit) => Promise<Response>;
 
 const slowReplyNoticeMs = 15_000;
-const olderSupervisorAdvice = `The supervisor runs an older version, which gives subcommands no token. Set BAZAAR_TOKEN to the market's token, or run ${quoteCommand("down")} and start it again.`;
 
 /**
  * Returns a function that sends requests to the running market with the operator's token. In a path, `RESOURCE` stands
@@ -95,13 +88,7 @@ export async function requestJsonAsOperator<Data>(
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);
   }
-  const isOlder = response.status === 401 && readSupervisorFile(resolve(data))?.localToken === undefined;
-  if (!response.ok)
-    throw new CommandFailure(
-      exitCodes.failure,
-      await errorMessageOf(response),
-      isOlder ? [olderSupervisorAdvice] : advice,
-    );
+  if (!response.ok) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response), advice);
   return ((await response.json()) as { readonly data: Data }).data;
 }
 

@@ -1,6 +1,7 @@
 /** The record that each host publishes for the other hosts, in the etcd or PostgreSQL database that keeps the log. */
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
 
+/** A record outlives its host, so one that an earlier release has left may lack the optional fields. */
 export interface HostRecord {
   readonly name: string;
   /** The address at which the other hosts reach this one. */
@@ -13,9 +14,7 @@ export interface HostRecord {
    * the host runs.
    */
   readonly beat: number;
-  /**
-   * The cluster id of the host's market. Hosts that run an older Bazaar release omit this field and all fields below.
-   */
+  /** The cluster id of the host's market. */
   readonly cluster?: string;
   /** The highest position that the market has reached, as far as this host knows. See highest-position.ts. */
   readonly highestPosition?: number;
@@ -26,7 +25,7 @@ export interface HostRecord {
   /** The ids of this host's replicas that are able to become leader. The list is empty while the host is draining. */
   readonly candidates?: readonly number[];
   readonly isDraining?: boolean;
-  /** The newest rules version that the host supports. Bazaar 0.5 omits this field and all fields below. */
+  /** The newest rules version that the host supports. */
   readonly knownRules?: number;
   /** The random id of this start of the host. */
   readonly run?: string;
@@ -34,14 +33,11 @@ export interface HostRecord {
   readonly starts?: number;
   /** Set by the host's last write before a clean stop. */
   readonly isStopped?: boolean;
-  /** The runs in the records that the host has last read. Bazaar 0.6 omits this field and all fields below. */
+  /** The runs in the records that the host has last read. */
   readonly sees?: readonly string[];
   /** The name of the unreachable host from which this run has claimed the lead. See hosts/leader-claim.ts. */
   readonly claimedFrom?: string | undefined;
 }
-
-/** Whether the host runs Bazaar 0.6 or older, which neither lists runs in its record nor names them in connections. */
-export const isOlderHost = ({ sees }: HostRecord): boolean => sees === undefined;
 
 export const hostsPrefix = "hosts/";
 export const hostKey = (name: string): string => `${hostsPrefix}${name}`;
@@ -63,7 +59,7 @@ export interface PeerHost {
 export function controlAddressOfHost({ record, isProven }: PeerHost, key: string): Address {
   const { address: host, controlPort: port, run } = record;
   if (!isProven) return { host, port, isUnproven: true };
-  return { host, port, key, ...(run !== undefined && !isOlderHost(record) && { run }) };
+  return { host, port, key, ...(run !== undefined && { run }) };
 }
 
 export const replicaAddressesOfHost = (peer: PeerHost, key: string): readonly ServiceAddress[] =>

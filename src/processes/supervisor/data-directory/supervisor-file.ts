@@ -21,12 +21,10 @@ export interface SupervisorFile {
   readonly url: string;
   /** The public address, if it uses TLS. */
   readonly publicUrl?: string;
-  /**
-   * The token that gives subcommands on this machine every permission. Supervisors of older versions do not write it.
-   */
+  /** The token that gives subcommands on this machine every permission. */
   readonly localToken?: string;
-  /** The settings that the market was started with. Supervisors of older versions do not write them. */
-  readonly settings?: readonly EffectiveSetting[];
+  /** The settings that the market was started with. */
+  readonly settings: readonly EffectiveSetting[];
 }
 
 export const supervisorFileName = "supervisor.json";
@@ -47,7 +45,7 @@ export function readSupervisorFile(directory: string): SupervisorFile | undefine
         url,
         ...(typeof publicUrl === "string" && { publicUrl }),
         ...(typeof localToken === "string" && { localToken }),
-        ...(Array.isArray(settings) && { settings }),
+        settings: Array.isArray(settings) ? settings : [],
       }
     : undefined;
 }

@@ -24,6 +24,4 @@ test("a replica counts as poorly connected only if another candidate for leader 
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [11] }), [1]);
   assert.deepEqual(poor({ reaches: [1, 11], candidates: [1] }, { reaches: [11], candidates: [] }), []);
   assert.deepEqual(poor({ reaches: [1], candidates: [1] }, { reaches: [11], candidates: [11] }), []);
-  // A host of an older version announces neither `reaches` nor `candidates`.
-  assert.deepEqual(poor({ reaches: [1], candidates: [1] }, {}), [11]);
 });

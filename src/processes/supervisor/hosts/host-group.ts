@@ -5,6 +5,7 @@
 
 import { createHmac } from "node:crypto";
 import { latestRules } from "../../../app/schema.ts";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
 import { processGroups } from "../../../lib/command-line/process-groups.ts";
 import { quoteCommand } from "../../../lib/command-to-type.ts";
 import type { Address, SecureAddress, ServiceAddress } from "../../../lib/net/address.ts";
@@ -31,7 +32,7 @@ import {
 } from "../control/control.ts";
 import { ControlServer } from "../control/control-server.ts";
 import { orderReplicaName } from "../data-directory/data-directory.ts";
-import { type HostRecord, isOlderHost, replicaAddressesOfHost } from "../data-directory/host-record.ts";
+import { type HostRecord, replicaAddressesOfHost } from "../data-directory/host-record.ts";
 import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
 import { EngineSurvey } from "./engine-survey.ts";
 import { clockToleranceMs } from "./fitness.ts";
@@ -105,23 +106,26 @@ export class HostGroup implements RemoteHosts {
     supervisor.remoteHosts = this;
   }
 
-  /** Joins the market's group of hosts. Resolves when the running hosts have had time to prove themselves. */
+  /**
+   * Joins the market's group of hosts. Resolves when the running hosts have had time to prove themselves. Throws
+   * `CommandFailure` if one of them is too old, before a replica of this host could change the market's rules.
+   */
   static async join(options: HostGroupOptions): Promise<HostGroup> {
     const { market, supervisor } = options;
-    let admitsOlder = (): boolean => false;
-    const server = await ControlServer.openToHosts(options.control, () => admitsOlder(), {
+    const server = await ControlServer.openToHosts(options.control, {
       request: (request) => handleControlRequest(market(), request),
       watched: (level) => supervisor.setWatched(level, "elsewhere"),
     });
     const group = new HostGroup(options, server);
-    admitsOlder = () => group.#hasOlderHost;
     await group.#registry.start();
     await poll(proofWait, async () => !group.#registry.awaitsProofs || undefined);
-    return group;
-  }
-
-  get #hasOlderHost(): boolean {
-    return this.#registry.others.some(({ record, isUp }) => isUp && isOlderHost(record));
+    const { tooOldHosts } = group.#registry;
+    if (tooOldHosts.length === 0) return group;
+    await group.close();
+    throw usageFailure(
+      `These hosts run a version before 1.0, which cannot work together with this one: ${tooOldHosts.join(", ")}.`,
+      `Stop the market with ${quoteCommand("down")} on every host. Then start the hosts with this version (docs/upgrade.md).`,
+    );
   }
 
   /** What this host's running replicas have last read from the log. */
@@ -289,12 +293,11 @@ export class HostGroup implements RemoteHosts {
     // are stored in the same etcd or PostgreSQL as the log, and so may have lost the same writes.
     for (const { record, isCurrent } of hosts)
       if (isCurrent) supervisor.recordReachedPosition(record.highestPosition ?? 0);
-    const admitsOlderHosts = this.#hasOlderHost;
     const before = this.#eligibility.obstacle;
     for (const [id, fitness] of this.#eligibility.evaluate(self, hosts, this.#replicaViews)) {
       const replica = supervisor.process(orderReplicaName(id));
       // A leader without a state takes no orders, yet its heartbeats would tell starting hosts that the market runs.
-      replica?.set({ kind: "fitness", fitness: awaitsState(replica) ? "unfit" : fitness, admitsOlderHosts });
+      replica?.set({ kind: "fitness", fitness: awaitsState(replica) ? "unfit" : fitness });
     }
     this.recovery.poll();
     const { obstacle } = this.#eligibility;

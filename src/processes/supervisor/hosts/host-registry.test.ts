@@ -12,7 +12,7 @@ const hourMs = 3_600_000;
 
 const recordOf = (name: string, changes: Partial<HostRecord> = {}): HostRecord => ({
   ...{ name, cluster: "market", address: "127.0.0.1", controlPort: 1, beat: Date.now(), run: name },
-  ...{ orders: [{ id: 11, name: "order-11", port: 2 }], highestPosition: 100, knownRules: 11, ...changes },
+  ...{ orders: [{ id: 11, name: "order-11", port: 2 }], highestPosition: 100, knownRules: 16, ...changes },
 });
 
 /** Hosts on an in-memory engine, with a clock that only the test advances. */
@@ -74,18 +74,32 @@ test("a starting host counts as up only the hosts that update their record", asy
   assert.deepEqual([...seenUp], ["writing"]);
 });
 
+test("a host before 1.0 counts as too old only if it still writes its record", async (t) => {
+  const world = createWorld(t);
+  const { knownRules: _, ...earliest } = recordOf("earliest");
+  const beating = [earliest, recordOf("old", { knownRules: 14 }), recordOf("previous", { knownRules: 15 })];
+  const stopping = recordOf("stopping", { knownRules: 14 });
+  for (const record of [...beating, stopping, recordOf("killed", { knownRules: 14 })]) world.store(record);
+  const { registry } = await world.start(recordOf("a"));
+  await world.run(3);
+  assert.deepEqual([registry.awaitsProofs, registry.tooOldHosts], [true, []]);
+  for (const record of [...beating, { ...stopping, isStopped: true }]) world.store({ ...record, beat: 1 });
+  await world.run(3);
+  assert.deepEqual([registry.awaitsProofs, registry.tooOldHosts], [false, ["earliest", "old"]]);
+});
+
 test("a heartbeat that is first read after an outage does not make a dead host count as up", async (t) => {
   const world = createWorld(t);
   world.store(recordOf("old"));
   const { connection, seenUp } = await world.start(recordOf("a"));
   connection.isCut = true;
   await world.run(1);
-  for (const name of ["old", "new"]) world.store(recordOf(name));
+  for (const name of ["old", "new"]) world.store(recordOf(name, { sees: ["a"] }));
   await world.run(10);
   connection.isCut = false;
   await world.run(3);
   assert.deepEqual([...seenUp], []);
-  world.store(recordOf("new"));
+  world.store(recordOf("new", { sees: ["a"] }));
   await world.run(1);
   assert.deepEqual([...seenUp], ["new"]);
 });
@@ -107,7 +121,7 @@ test("with disposable hosts, a silent host and its progress are forgotten after 
 test("a silent host is kept for a day if hosts are not disposable, or if it runs an older version", async (t) => {
   const world = createWorld(t);
   const { knownRules: _, ...released } = recordOf("released");
-  for (const record of [released, recordOf("older", { knownRules: 10 }), recordOf("same")])
+  for (const record of [released, recordOf("older", { knownRules: 15 }), recordOf("same")])
     world.store(record);
   const kept = (): readonly string[] => ["released", "older", "same"].filter(world.has);
   await world.start(recordOf("a"), { areHostsDisposable: false });
@@ -126,7 +140,7 @@ test("a host that still answers, or whose clock is days behind, is never forgott
   world.store(recordOf("answering", { beat: 0 }));
   world.store(recordOf("behind", { beat: 0 }));
   await world.start(recordOf("a"), { answering: ["answering"] });
-  world.store(recordOf("answering", { beat: 1 }));
+  world.store(recordOf("answering", { beat: 1, sees: ["a"] }));
   for (let beat = 1; beat < 310; beat++) {
     world.store(recordOf("behind", { beat }));
     await world.run(1);
@@ -180,19 +194,19 @@ test("of two hosts that start with one name at the same moment, exactly one stop
   assert.equal(hosts.flatMap(({ twins }) => twins).length, 1);
 });
 
-test("a host stops for a twin that runs Bazaar 0.5, but not for a late write or a host of another market", async (t) => {
+test("a host stops for a twin, but not for a late write or a host of another market", async (t) => {
   const world = createWorld(t);
-  const { run: _, knownRules: __, ...released } = recordOf("a");
-  world.store(released);
+  const twin = recordOf("a", { run: "earlier" });
+  world.store(twin);
   const { twins } = await world.start(recordOf("a"));
-  world.store({ ...released, beat: 1 });
+  world.store({ ...twin, beat: 1 });
   await world.run(1);
   for (let beat = 2; beat < 10; beat++) {
-    world.store({ ...released, beat, cluster: "former" });
+    world.store({ ...twin, beat, cluster: "former" });
     await world.run(1);
   }
   assert.equal(twins.length, 0);
-  world.store({ ...released, beat: 10 });
+  world.store({ ...twin, beat: 10 });
   await world.run(1);
   assert.equal(twins.length, 1);
 });

@@ -9,10 +9,10 @@
  *
  * Trimming and new rules still wait for hosts that are not proven. The TLS handshake names the listener's run, so a
  * reused address leads nowhere. A proof outlasts an outage of the engine. It ends if the peer reports a working engine
- * for ten seconds while its record stays unchanged. A peer of Bazaar 0.6 or older is proven by a new record, and while
- * one is up, handshakes without a run are accepted.
+ * for ten seconds while its record stays unchanged.
  */
 import { within } from "../../../lib/waiting.ts";
+import { oldestServedRules } from "../../../market/versions.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
 import { type Engine, progressKeyPrefix } from "../../../replication/external/port/engine.ts";
 import { isOtherMarketsLog } from "../../../replication/external/verify-log-history.ts";
@@ -80,6 +80,8 @@ export interface HostRegistryOptions {
 }
 
 const neverMs = Number.NEGATIVE_INFINITY;
+const isTooOld = ({ knownRules = 0, isStopped }: HostRecord): boolean =>
+  knownRules < oldestServedRules && isStopped !== true;
 const isAbandonedRecord = ({ beat }: HostRecord): boolean => Date.now() - beat > abandonedAfterMs;
 
 export class HostRegistry {
@@ -124,7 +126,16 @@ export class HostRegistry {
   /** Whether this host has just started, and a host that may be running is not proven yet. */
   get awaitsProofs(): boolean {
     const isOpen = ({ record, isProven }: KnownHost): boolean => !isProven && record.isStopped !== true;
-    return performance.now() - this.#startedAt < proofWait.withinMs && this.others.some(isOpen);
+    // A host that is too old must not be missed, even if its heartbeat is late.
+    const waitMs = this.others.some(({ record }) => isTooOld(record)) ? hostDownAfterMs : proofWait.withinMs;
+    return performance.now() - this.#startedAt < waitMs && this.others.some(isOpen);
+  }
+
+  /** The names of the hosts that are older than the previous release, and have written their records since this host started. */
+  get tooOldHosts(): readonly string[] {
+    return [...this.#observationsByHost.values()].flatMap(({ record, heardAt }) =>
+      isTooOld(record) && heardAt !== neverMs ? record.name : [],
+    );
   }
 
   /** Starts to publish this host's record and read the others' periodically. Resolves after the first round. */
@@ -239,8 +250,7 @@ export class HostRegistry {
     const isFresh = sinceMs < recordStaleAfterMs;
     const observed = this.#observationsByHost.get(record.name);
     const heardAt = isFresh ? now : Math.max(this.#lastReadStartedAt, observed?.heardAt ?? neverMs);
-    // An older host lists no runs. Its proof is a heartbeat that was written after this host's first read.
-    const isProof = record.sees?.includes(ownRun) ?? this.#lastReadStartedAt !== neverMs;
+    const isProof = record.sees?.includes(ownRun) === true;
     if (observed === undefined) {
       this.#observationsByHost.set(record.name, {
         record,

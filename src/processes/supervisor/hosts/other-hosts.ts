@@ -76,11 +76,7 @@ export class OtherHosts {
   /** Returns the host's status, or `undefined` if it does not answer, or another host now has its address. */
   async statusOf(peer: PeerHost): Promise<HostStatus["cluster"]> {
     const reply = await this.#ask(peer, { verb: "status" });
-    if (reply?.kind !== "status") return undefined;
-    // The handshake does not identify a host of Bazaar 0.6 or older.
-    const isItsReplica = ({ name }: { name: string }): boolean =>
-      peer.record.orders.some((each) => each.name === name);
-    return reply.cluster.processes.some(isItsReplica) ? reply.cluster : undefined;
+    return reply?.kind === "status" ? reply.cluster : undefined;
   }
 
   /** Sends a request to every host that is up, and returns the replies that arrive in time. */

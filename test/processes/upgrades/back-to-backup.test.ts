@@ -1,5 +1,5 @@
 /**
- * Follows "Going back" of docs/upgrade.md in a shop that 0.9 created, with that release's payout program and a mock of
+ * Follows "Going back" of docs/upgrade.md in a shop that 1.0 created, with that release's payout program and a mock of
  * Stripe. The test keeps its own ledger of what each buyer paid, is owed and was sent.
  */
 import assert from "node:assert/strict";
@@ -26,9 +26,8 @@ import { inlineCommand } from "../guide-reader.test-support.ts";
 import { registerCleanup } from "../market.test-support.ts";
 import { commandBlocks, ShopFolder } from "../shop-folder.test-support.ts";
 
-const [oldRules, stock, priceMinor] = [14, 100, 2_000];
+const [stock, priceMinor] = [100, 2_000];
 const start = "bazaar up --config bazaar.json";
-const cardRefunds = '"card-refunds": "program"';
 
 interface Buyer {
   readonly payment: Session;
@@ -58,18 +57,21 @@ async function startWarehouse(t: TestContext): Promise<{ url: string; addresses:
   };
 }
 
-/** Opens a shop with 0.9. Each buyer buys one mug, and has their name as their address. */
-async function openShop(t: TestContext, usualFlags = "") {
-  const release = checkOutRelease(t, "0.9", programPaths);
+/** Opens a shop with 1.0. Each buyer buys one mug, and has their name as their address. */
+async function openShop(t: TestContext) {
+  const release = checkOutRelease(t, "1.0", programPaths);
   const folder = new ShopFolder(t);
   const installOld = (): void => folder.install(fileURLToPath(`${release}bin/bazaar.mjs`));
   const settingsPath = join(folder.directory, "bazaar.json");
-  const editSettings = (from: string, to: string): void =>
-    writeFileSync(settingsPath, readFileSync(settingsPath, "utf8").replace(from, to));
-  folder.usualFlags = usualFlags;
+  folder.usualFlags = "--standalone";
   installOld();
-  await folder.run("bazaar init . --name Shop --currency EUR --shipping yes < /dev/null");
-  editSettings("{", '{"allow-private-webhooks": true,');
+  await folder.run(
+    "bazaar init . --name Shop --currency EUR --shipping yes --card-refunds program < /dev/null",
+  );
+  writeFileSync(
+    settingsPath,
+    readFileSync(settingsPath, "utf8").replace("{", '{"allow-private-webhooks": true,'),
+  );
   await folder.run(start);
   const key = present(/bzk_\S+/.exec(await folder.run("bazaar key add owner --scope admin"))?.[0], "a key");
   await folder.run("bazaar key add web --scope checkout");
@@ -100,15 +102,10 @@ async function openShop(t: TestContext, usualFlags = "") {
 
   const shop = {
     folder,
-    standIn,
     buyer,
     market,
-    rules,
     warehouse,
-    downgrade(): void {
-      installOld();
-      editSettings(`${cardRefunds},`, "");
-    },
+    installOld,
     async stopPayouts(): Promise<void> {
       position = await program.stop();
     },
@@ -120,17 +117,15 @@ async function openShop(t: TestContext, usualFlags = "") {
       const backup = inlineCommand("upgrade", "backup");
       await folder.run("rm -f before-upgrade.bak", backup, "bazaar down");
       folder.install(bazaarScriptPath);
-      editSettings("{", `{${cardRefunds},`);
       await folder.run(start);
       await eventually("the new rules", async () => `${await rules()}` === `${latestRules}`, 60_000);
       shop.startPayouts();
     },
     /** Runs a line such as `bazaar key resume ID` for each row that the subcommand's `list` shows. */
     async runForEach(line: string): Promise<void> {
-      const rows = await folder.json<readonly { id?: number; name?: string }[]>(`${line.split(" ")[1]} list`);
+      const rows = await folder.json<readonly { id: number }[]>(`${line.split(" ")[1]} list`);
       assert.notDeepEqual(rows, []);
-      for (const { id, name } of rows)
-        await folder.run(line.replace("ID", `${id}`).replace("NAME", `${name}`));
+      for (const { id } of rows) await folder.run(line.replace("ID", `${id}`));
     },
     async sell(...names: readonly string[]): Promise<void> {
       assert.ok(folder.isOnUsualPort, "buyers find the shop");
@@ -205,80 +200,13 @@ async function openShop(t: TestContext, usualFlags = "") {
   return shop;
 }
 
-test("a shop goes back to 0.9 twice, and keeps every order", needsRelease("0.9"), async (t) => {
-  const [close = "", restore = "", reopen = "", ...others] = commandBlocks(
+test("a shop goes back to its backup, and nobody is paid or served twice", needsRelease("1.0"), async (t) => {
+  const [close = "", save = "", restore = "", reopen = "", ...others] = commandBlocks(
     "upgrade.md",
-    "Back to 0.9, without a loss",
+    "Going back",
   );
   assert.deepEqual(others, []);
   const shop = await openShop(t);
-  const { folder } = shop;
-  async function closeShop(): Promise<void> {
-    await folder.run("bazaar down", close);
-    assert.ok(!folder.isOnUsualPort, "buyers are shut out");
-  }
-  async function goBack(): Promise<void> {
-    assert.doesNotMatch(await folder.run(restore), /bazaar up/);
-    shop.downgrade();
-    await folder.run(reopen);
-    for (const noun of ["key", "webhook", "sale"])
-      await shop.runForEach(inlineCommand("upgrade", `${noun} resume`));
-    shop.startPayouts();
-    assert.deepEqual(await shop.rules(), [oldRules]);
-  }
-  await shop.sell("ada");
-  await shop.upgrade();
-  await shop.sell("ben", "cleo");
-  await shop.ship();
-  await shop.sell("dan");
-  await shop.refund("ada", 300);
-  await shop.refund("ben", 400, true);
-  await shop.assertPaid();
-  // The program has begun to pay this refund when it is stopped.
-  const throttled = Promise.withResolvers<void>();
-  shop.standIn.isThrottled = (request) => {
-    if (request === "POST /v1/refunds") throttled.resolve();
-    return request === "POST /v1/refunds";
-  };
-  await shop.refund("cleo", 500);
-  await throttled.promise;
-  await shop.market().addItem({ name: "Vase", priceMinor, quantity: 1 });
-  await shop.market().addSale({ name: "spring", items: ["Vase"] });
-
-  await shop.stopPayouts();
-  assert.equal(refundedMinor(shop.buyer("cleo")), 0);
-  shop.standIn.isThrottled = () => false;
-  await closeShop();
-  await goBack();
-  await shop.sell("eve");
-  await shop.ship();
-  await shop.refund("eve", 600);
-  await shop.refund("ada", 100);
-  await shop.assertSettled();
-
-  await shop.upgrade();
-  await shop.sell("finn");
-  await shop.ship();
-  await shop.refund("dan", 700);
-  await shop.assertPaid();
-
-  // The first attempt's backup is still there, and lacks Eve's and Finn's orders.
-  await shop.stopPayouts();
-  await closeShop();
-  assert.notEqual((await folder.attempt(restore)).code, 0);
-  assert.deepEqual(await shop.rules(), [latestRules]);
-  await folder.run("mv abandoned abandoned-1");
-  await goBack();
-  await shop.assertSettled();
-});
-
-test("a shop goes back to its backup, and nobody is paid or served twice", needsRelease("0.9"), async (t) => {
-  const [close = "", save = "", restore = "", reopen = "", ...others] = commandBlocks(
-    "upgrade.md",
-    "Back to the backup from before the upgrade",
-  );
-  assert.deepEqual(others, []);
-  const shop = await openShop(t, "--standalone");
   const { folder, market } = shop;
   await shop.sell("ada");
   await shop.ship();
@@ -302,7 +230,7 @@ test("a shop goes back to its backup, and nobody is paid or served twice", needs
   await shop.assertAnnounced();
   await folder.run(save);
   assert.equal(statSync(join(folder.directory, "abandoned")).mode & 0o777, 0o700);
-  shop.downgrade();
+  shop.installOld();
   const firstLost = Number(/New orders get numbers from (\d+) on/.exec(await folder.run(restore))?.[1]);
   assert.ok(!folder.isOnUsualPort, "buyers are still shut out");
   // Pasting this block again must neither overwrite the export nor stop the restored market.
