@@ -153,6 +153,7 @@ export async function startOrderReplica(config: OrderConfig, host: ProcessHost):
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
+      await openedLog.beginStop?.();
       clearInterval(healerTimer);
       healer.close();
       await Promise.all(listeners.map((listener) => listener.close()));
@@ -476,7 +477,7 @@ function supervisorHandlers(
     metrics: () => replicaMetricSamples(status(), log, replica, store),
     changeMembers: openedLog.changeMembers,
     leadOn: openedLog.leadOn,
-    handOver: async () => openedLog.handOver?.(),
+    handOver: openedLog.handOver,
     digest: async () => formatDigest(await scrubber.check(false)),
   };
 }
