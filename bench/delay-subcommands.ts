@@ -104,7 +104,7 @@ const scrubCase = delayCase("check", "by the automatic scrub, with two erasures"
     replicas.some(({ scrub }) => scrub?.isRunning || scrub?.finishedAtMs),
   );
   return async () => {
-    for (const buyer of [2, 3]) await shop.run("forget-customer", `buyer.${buyer}@example.com`);
+    for (const buyer of [2, 3]) await shop.run("forget-customer", `buyer.${buyer}@example.com`, "--force");
     await waitFor("all scrubs to finish", (replicas) => replicas.every(({ scrub }) => scrub?.finishedAtMs));
     for (const { scrub } of await market.processes("order")) assert.equal(scrub?.problem, undefined);
   };

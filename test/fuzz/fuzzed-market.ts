@@ -3,9 +3,6 @@
  * running, its stock adds up, and its memory stays bounded.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { Market, type MarketOptions, type ProcessRow } from "../../lab/harness/market.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -29,24 +26,14 @@ const marketItems = itemNames
 
 export class FuzzedMarket {
   readonly market: Market;
-  readonly #directory: string;
 
-  private constructor(market: Market, directory: string) {
+  private constructor(market: Market) {
     this.market = market;
-    this.#directory = directory;
   }
 
   static async start(options: MarketOptions = {}): Promise<FuzzedMarket> {
-    const directory = mkdtempSync(join(tmpdir(), "bazaar-fuzz-"));
-    try {
-      const file = join(directory, "market.json");
-      const definition = { name: "wares", resource: "wares", sides: ["buy", "sell"], items: marketItems };
-      writeFileSync(file, JSON.stringify(definition));
-      return new FuzzedMarket(await Market.start({ ...options, words: ["--market", file] }), directory);
-    } catch (error) {
-      rmSync(directory, { recursive: true, force: true });
-      throw error;
-    }
+    const definition = { name: "wares", resource: "wares", sides: ["buy", "sell"], items: marketItems };
+    return new FuzzedMarket(await Market.start({ ...options, definition }));
   }
 
   async get(path: string): Promise<Readonly<Record<string, unknown>>> {
@@ -57,7 +44,6 @@ export class FuzzedMarket {
 
   async close(): Promise<void> {
     await this.market.close();
-    rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 

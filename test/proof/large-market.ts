@@ -44,9 +44,15 @@ export function largeMarketOptions(directory: string, items: number): MarketOpti
   });
   writeFileSync(
     file,
-    JSON.stringify({ name: largeMarketResource, resource: largeMarketResource, items: goods }),
+    JSON.stringify({
+      name: largeMarketResource,
+      resource: largeMarketResource,
+      hideSalesFigures: false,
+      itemDefaults: { requiresShipping: false },
+      items: goods,
+    }),
   );
-  return { directory, words: ["--market", file] };
+  return { directory, words: ["--market", file, "--access", "open"] };
 }
 
 /** Reads the number of items from the market definition in `directory`. */

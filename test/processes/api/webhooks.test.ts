@@ -52,7 +52,7 @@ test("after a customer is erased, pending webhook deliveries no longer contain t
   }).listen(port, "127.0.0.1");
   t.after(() => server.close().closeAllConnections());
   await eventually("the first attempt", () => bodies.length > 0);
-  await runSuccessfully(sharedMarket(), "forget-customer", "erased-ada");
+  await runSuccessfully(sharedMarket(), "forget-customer", "erased-ada", "--force");
   erased.resolve();
   await eventually("the erasure's own change", () => bodies.some((one) => one.includes("customer.erased")));
   dataOf(await call(`${url}/webhooks/${id}`, { method: "DELETE" }));

@@ -207,7 +207,7 @@ test("settling a payment yields exactly one order or one refund, even when it is
   assert.ok(basket.kind === "held");
   await server.confirmHold(basket.hold.id);
   await assert.rejects(server.settlePayment(basket.hold.id, paymentForHold(basket.hold, "only")), undecided);
-  await admin.forgetCustomer("eve");
+  await admin.forgetCustomer("eve", { force: true });
   for (const key of ["key-first", undefined])
     await assert.rejects(server.settlePayment(eve.id, paymentForHold(eve, "first"), key), undecided);
 });
