@@ -131,7 +131,7 @@ test("the examples pass the type check, and work", async (t) => {
   const terminal = new Terminal("empty");
   registerCleanup(t, () => terminal.close());
   const { url } = await terminal.startMarket(
-    `exec '${process.execPath}' '${copy}/bin/bazaar.mjs' up --standalone --port 0 --console off --market '${copy}/shop.json'`,
+    `exec '${process.execPath}' '${copy}/bin/bazaar.mjs' up --standalone --port 0 --console off --access open --market '${copy}/shop.json'`,
   );
   const send = async (method: string, path: string, body?: object | string) => {
     const [type, text] =

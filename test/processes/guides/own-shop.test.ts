@@ -103,11 +103,7 @@ test("the example programs of docs/own-shop.md work as documented, even while le
   const example = (name: string): ExampleFile => present(examples.get(name), name);
   const folder = temporaryDirectory(t);
   assert.equal((await bazaar("init", folder, ...documentedArguments("init ."))).code, 0);
-  const settings = [
-    "--config",
-    join(folder, "bazaar.json"),
-    ...documentedArguments("up --config bazaar.json"),
-  ];
+  const settings = ["--config", join(folder, "bazaar.json"), ...documentedArguments("up")];
   const market = await startMarket(t, {
     catalogs: 0,
     words: [...settings, "--allow-private-webhooks"],
