@@ -210,6 +210,7 @@ export const slowestFiles: readonly string[] = [
   "test/processes/faults/recovery.test.ts",
   "test/processes/example-shop/drop.test.ts",
   "test/processes/upgrades/released.test.ts",
+  "test/processes/upgrades/released-crashed.test.ts",
   "test/processes/upgrades/back-to-backup.test.ts",
   "test/processes/upgrades/hosts-upgrade.test.ts",
   "test/processes/upgrades/rolling-upgrade.test.ts",
