@@ -40,9 +40,9 @@ export async function importItems(
 export async function importParcels(
   api: Requester,
   file: string | Uint8Array,
-  { dryRun = false, ask, answers = [] }: ParcelImportOptions,
+  { dryRun = false, answers = [] }: ParcelImportOptions,
 ): Promise<ParcelImportResult> {
-  const query = new URLSearchParams({ dryRun: `${dryRun}`, ...(ask && { ask: "true" }) });
+  const query = new URLSearchParams({ dryRun: `${dryRun}` });
   for (const answer of answers) query.append("answer", answer);
   return await upload(api, `/to-ship/import?${query}`, file, dryRun, parseImportedParcels);
 }

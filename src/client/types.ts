@@ -398,17 +398,17 @@ export type Actor = ParsedReply<Api["Actor"]>;
 export interface ImportOptions {
   /** Import nothing, but report what would change and list every problem. */
   readonly dryRun?: boolean;
-  /** With `edit`, a doubt about the file is a problem with `choices`. Without a job, it is a warning. */
+  /** Has no effect: `importItems` edits items, unless you set `delivery`. */
   readonly job?: "edit";
-  /** Also ask the questions that are otherwise only warnings (docs/reference/findings.md). This needs a job. */
+  /** Has no effect: a doubt about the file is always a problem with `choices`. */
   readonly ask?: boolean;
   /** For each problem that has `choices`, the `answer` of one of them, such as `quantity=Ship Qty`. */
   readonly answers?: readonly string[];
-  /** If set, the file's quantities replace the stock of existing items. This only warns where `countStock` asks. */
+  /** If set, the file's quantities replace the stock of existing items. */
   readonly setStock?: boolean;
   /**
    * Makes the file a delivery with this name, such as the number of its delivery note. Its quantities are added to the
-   * stock. A second import under the same name adds nothing. This only warns where `receiveDelivery` asks.
+   * stock. A second import under the same name adds nothing.
    */
   readonly delivery?: string;
   /**

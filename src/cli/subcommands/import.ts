@@ -40,17 +40,12 @@ const formatAnswer = ({ value = "", label, units }: Remedy): string =>
 
 /**
  * Lists the findings, and says how many of the `total` the reply has left out. A finding's text already names the flags
- * that fix it, except for `--answer`. If the command `takesAnswers`, a question's answers are listed below it.
+ * that fix it, except for `--answer`. A question's answers are listed below it.
  */
-function formatFindings(
-  findings: readonly Finding[],
-  total: number,
-  prefix = "",
-  takesAnswers = true,
-): string[] {
+function formatFindings(findings: readonly Finding[], total: number, prefix = ""): string[] {
   const lines = findings.flatMap((finding) => [
     `${prefix}${finding.line === undefined ? "" : `line ${finding.line}: `}${finding.problem ?? finding.warning}`,
-    ...(takesAnswers ? answersOf(finding).map(formatAnswer) : []),
+    ...answersOf(finding).map(formatAnswer),
   ]);
   return total > findings.length ? [...lines, `${prefix}and ${total - findings.length} more`] : lines;
 }
@@ -95,7 +90,7 @@ function formatDelivery(
   return `the delivery ${JSON.stringify(name)} ${effect}${skippedUnits > 0 ? skippedAdvice : ""}`;
 }
 
-function formatResult(result: Imported, dryRun: boolean, takesAnswers: boolean): string {
+function formatResult(result: Imported, dryRun: boolean): string {
   const { added, changed, unchanged, keptStocks, encoding, example: accentedWord, ignoredColumns } = result;
   const { warnings, warningCount, columns } = result;
   const { format, sheet, skipped, addedLocations, unknownItems = [] } = result;
@@ -131,7 +126,7 @@ function formatResult(result: Imported, dryRun: boolean, takesAnswers: boolean):
     .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
   if (mappings.length > 0) shown.push(`columns read as ${mappings.join(", ")}`);
   if (ignoredColumns.length > 0) shown.push(`ignored columns: ${ignoredColumns.join(", ")}`);
-  shown.push(...formatFindings(warnings, warningCount, "warning: ", takesAnswers));
+  shown.push(...formatFindings(warnings, warningCount, "warning: "));
   return `${shown.join("\n")}\n`;
 }
 
@@ -148,14 +143,7 @@ function fileFailure(
   return new CommandFailure(code, verdict + advice, formatFindings(problems, total));
 }
 
-/**
- * Sends the file to the market, and prints the result. `extraParameters` are added to the query. Their `job` says what
- * the file is for: `edit`, `receive` or `count`. It also decides, together with `ask`, whether most doubts about the
- * file stop the import as a question, or are only a warning:
- * - Without `job`, the market asks no questions, and takes no answers.
- * - With `job`, it asks only the questions that a script must answer too.
- * - With `job` and `ask`, it asks every question. `ask` is sent only from a terminal.
- */
+/** Sends the file to the market, and prints the result. `extraParameters` say what the file is for. */
 export async function importFile(
   path: string,
   flags: FlagValues<typeof fileFlags>,
@@ -178,8 +166,6 @@ export async function importFile(
   for (const [name, values] of Object.entries(parameters))
     for (const value of [values ?? []].flat()) if (value !== false) query.append(name, String(value));
   const body = await readImportFile(path);
-  const takesAnswers = extraParameters.job !== undefined;
-  if (takesAnswers && process.stdout.isTTY) query.append("ask", "true");
   // `requestAsOperator` replaces `RESOURCE` with the market's name for its items, such as `stocks`.
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, { method: "POST", body });
   if (!response.ok) {
@@ -192,9 +178,7 @@ export async function importFile(
     throw fileFailure(exitCodes.failure, "Nothing was imported.", problems, problemCount);
   }
   const { data: result } = (await response.json()) as { data: Imported };
-  process.stdout.write(
-    flags.json ? `${JSON.stringify(result)}\n` : formatResult(result, flags["dry-run"], takesAnswers),
-  );
+  process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : formatResult(result, flags["dry-run"]));
   // Only a dry run gets a successful reply that has problems. Finding problems is the purpose of a dry run, so they
   // give the exit code `verification` instead of `failure`.
   const { problems, problemCount } = result;
@@ -207,14 +191,5 @@ export async function run(
   [path = ""]: readonly string[],
 ): Promise<ExitCode> {
   const { "set-stock": setStock, delivery, similar, answer } = flags;
-  // With --set-stock or --delivery, one file changes both items and stock. No value of `job` does that.
-  const onlyEdits = !setStock && delivery === undefined;
-  if (!onlyEdits && answer.length > 0)
-    throw usageFailure(
-      "--answer cannot be combined with --set-stock or --delivery.",
-      `Use ${quoteCommand("count")} or ${quoteCommand("receive")}.`,
-    );
-  // A script that gives no answers sends no job, so that it gets warnings instead of questions.
-  const job = onlyEdits && (process.stdout.isTTY || answer.length > 0) ? "edit" : undefined;
-  return await importFile(path, flags, { job, answer, setStock, delivery, similar });
+  return await importFile(path, flags, { answer, setStock, delivery, similar });
 }

@@ -46,13 +46,8 @@ export const importSubcommands = {
         similarRowModes,
         "if a row's title resembles an existing item's: `ask` first, update the `same` item, or add a `new` one (default: ask)",
       ),
-      "set-stock": toggle(
-        "also replace the stock of existing items. If the file is ambiguous, `import` only warns, whereas `count` asks you",
-      ),
-      delivery: text(
-        "NAME",
-        "add the quantities to the stock, only once for each NAME. If the file is ambiguous, `import` only warns, whereas `receive` asks you",
-      ),
+      "set-stock": toggle("also replace the stock of existing items"),
+      delivery: text("NAME", "the same as `receive --delivery NAME`"),
     },
     notes: [
       fileNote,

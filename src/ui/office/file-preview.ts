@@ -54,8 +54,7 @@ export function useFilePreview<Plan extends { readonly problems: readonly Findin
   const latestQuery = useRef("");
   latestQuery.current = `${query}`;
   const send = async (dryRun: boolean): Promise<Plan> => {
-    // `ask=true` turns the market's warnings about an ambiguous file into questions.
-    const url = `${path}ask=true&dryRun=${dryRun}&${query}`;
+    const url = `${path}dryRun=${dryRun}&${query}`;
     const reply = latestUpload.then(() => request<Plan>("POST", url, file));
     latestUpload = reply.catch(() => {});
     return (await reply).data;

@@ -8,9 +8,8 @@
 
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { baseKindOf, type Job, unanswered } from "../findings/job.ts";
+import { type Job, unanswered } from "../findings/job.ts";
 import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
-import { adviceIfImportWasWrong } from "../read/hidden-parts.ts";
 import type { CandidateItems } from "./candidate-items.ts";
 import { hasOptionsOf, isSameName, productNameOf, statedOptionsOf } from "./item-likeness.ts";
 
@@ -76,15 +75,11 @@ export class RowQuestions {
       finding.variantConflict`${conflict} Correct the file, or choose what decides in all such rows.`.with({
         line: row.line,
         choices,
-        warningIfNotAsked: phrase`${conflict} This import follows the sku in all such rows.`,
       });
     return undefined;
   }
 
-  /**
-   * Returns the questions that the user has not answered yet. Call it after the last row. If the import does not stop
-   * to ask a question, it shows the question's `warningIfNotAsked`.
-   */
+  /** Returns the questions that the user has not answered yet. Call it after the last row. */
   questions(): Finding[] {
     const doubt = phrase`The file has units that may not be single pieces: ${{ units: [...this.#otherUnits] }}.`;
     const unitQuestion =
@@ -92,7 +87,6 @@ export class RowQuestions {
         .at(this.#otherUnitLine)
         .with({
           choices: [{ answer: "unit=confirm", label: "Yes, read them as they are" }],
-          warningIfNotAsked: phrase`${doubt} This import reads the quantities as they are. ${adviceIfImportWasWrong[baseKindOf(this.#job)]}`,
         });
     return unanswered(this.#job, [
       this.#variantQuestion,

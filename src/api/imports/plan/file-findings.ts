@@ -69,9 +69,7 @@ export function fileQuestions(
     if (first === undefined) return question;
     const [from, to] = [first.from, first.to].map((minor) => (minor / 10 ** decimals).toFixed(decimals));
     const priceSentence = phrase` The import changes ${count === 1 ? "1 selling price:" : `${count} selling prices, such as`} ${{ item: first.name }} from ${from} to ${to}.`;
-    // The sentence also goes into the warning that replaces the question if the import does not stop to ask.
-    const warningIfNotAsked = phrase`${details.warningIfNotAsked}${priceSentence}`;
-    return new Finding(code, phrase`${words}${priceSentence}`, { ...details, warningIfNotAsked });
+    return new Finding(code, phrase`${words}${priceSentence}`, details);
   });
 }
 

@@ -79,9 +79,9 @@ export class ImportPlan extends PlanReport {
     const requiresLocation = options.requiresLocation === true && file.perLocationColumns.length === 0;
     this.#context = { ...options, ...contextFromHeadings(file, locations), requiresLocation };
     this.#marketLookup = lookup;
-    this.findings = new FindingList(options.job);
+    this.findings = new FindingList();
     this.writer = new ChangeWriter(lookup, locations, this.findings);
-    this.#comparer = new RowComparer(file, this.#context, this.findings);
+    this.#comparer = new RowComparer(file, this.#context);
     this.#state = {
       file,
       locations,

@@ -15,13 +15,12 @@ import type { ItemId } from "../../../lib/units.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import type { FindingList } from "../findings/finding-list.ts";
 import { isReceiveOrCount } from "../findings/job.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { CandidateItems } from "../match/candidate-items.ts";
 import type { ItemConflict } from "../match/item-conflicts.ts";
-import { describeItemConflict, findItemConflict, matchByLabels } from "../match/item-conflicts.ts";
+import { matchByLabels } from "../match/item-conflicts.ts";
 import { RowQuestions } from "../match/row-questions.ts";
 import { ShopRowMatcher } from "../match/shop-row-matcher.ts";
 import { TableMatcher } from "../match/table-matcher.ts";
@@ -49,19 +48,16 @@ export class RowComparer {
   readonly #tableMatcher = new TableMatcher();
   readonly #file: ItemFile;
   readonly #context: ComparisonContext;
-  readonly #findings: FindingList;
 
-  constructor(file: ItemFile, context: ComparisonContext, findings: FindingList) {
+  constructor(file: ItemFile, context: ComparisonContext) {
     this.#file = file;
     this.#context = context;
-    this.#findings = findings;
     this.shopRowMatcher = new ShopRowMatcher(file);
     this.rowQuestions = new RowQuestions(context.job);
   }
 
   /** The `candidates` are the items that the row may mean. A `#by…` method returns undefined if it does not apply. */
   compare(row: ItemFileRow, candidates: CandidateItems): RowOutcome {
-    this.#warnIfCellsDisagree(row, candidates);
     return (
       // First, the rows whose cells disagree about the item, or whose name cell holds a sku.
       this.#byOptionsInsteadOfSku(row, candidates) ??
@@ -132,14 +128,6 @@ export class RowComparer {
     // The sku belongs to another variant, so the cells that identify the row must not be written to this one.
     const { sku: _sku, product: _product, options: _options, ...values } = row;
     return { compared: compareWithMatch(values, item, this.#context) };
-  }
-
-  /** A request without the parameter `job` cannot be asked about a row with one item's sku and another item's name. */
-  #warnIfCellsDisagree(row: ItemFileRow, items: CandidateItems): void {
-    const conflict = this.#context.job.canAnswer ? undefined : findItemConflict(row, items);
-    if (conflict === undefined) return;
-    const warning = finding.itemConflict`${describeItemConflict(conflict)} The import gives its units to the first. If that is wrong, correct the stock of both.`;
-    this.#findings.add(warning.at(row.line));
   }
 
   /**

@@ -4,11 +4,10 @@
  * is hidden.
  *
  * A question has `choices` for the user. In a file of quantities, a choice's `units` is the total that it would import.
- * If the import does not stop to ask, it shows the `warningIfNotAsked` instead.
  */
 
 import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { baseKindOf, type Job } from "../findings/job.ts";
+import type { Job } from "../findings/job.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import type { FoundTable } from "./found-table.ts";
 
@@ -30,7 +29,7 @@ export const adviceIfImportWasWrong = {
  * the total of all rows, and `sums.hiddenUnits` is the part of that total in hidden rows.
  */
 export function hiddenRowsQuestion(
-  job: Job,
+  _job: Job,
   { sheet, header }: FoundTable,
   sums?: { readonly units: number; readonly hiddenUnits?: number },
 ): Finding | undefined {
@@ -48,7 +47,6 @@ export function hiddenRowsQuestion(
       },
       { answer: "hidden=read", label: "The hidden rows too", ...(sums && { units: sums.units }) },
     ],
-    warningIfNotAsked: phrase`This import includes ${whatIsHidden}. ${adviceIfImportWasWrong[baseKindOf(job)]}`,
   });
 }
 
@@ -68,7 +66,6 @@ export function hiddenColumnsQuestion(
       { answer: "hidden-columns=skip", label: "Only the visible columns" },
       { answer: "hidden-columns=read", label: "The hidden columns too" },
     ],
-    warningIfNotAsked: phrase`This import reads hidden columns: ${{ headings }}.`,
   });
 }
 
@@ -79,7 +76,6 @@ export function hiddenSheetQuestion({ sheet }: FoundTable): Finding | undefined 
   return finding.hiddenSheet`The table is on the hidden sheet ${{ sheet: sheet.name }}. Should it be read?`.with(
     {
       choices: sheet.others.some(({ isHidden }) => !isHidden) ? [skip, read] : [read],
-      warningIfNotAsked: phrase`This import reads the hidden sheet ${{ sheet: sheet.name }}.`,
     },
   );
 }

@@ -11,7 +11,6 @@ import {
   exportItemsText,
   importErrorMessage,
   importSuccessfully,
-  importWarnings,
   postImport,
   setStockQuery,
 } from "./import.test-support.ts";
@@ -33,13 +32,13 @@ test("the advice for a column of received units leads to a delivery, and never t
   assert.partialDeepStrictEqual((await postImport(world, twelveMugs, setStockQuery)).body.error, {
     problems: [{ remedies: [{ parameter: "job", value: "receive" }] }],
   });
-  assert.match(await importWarnings(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
+  assert.match(await importErrorMessage(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
   assert.match(
     await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery),
     /bazaar receive.*all units in stock/,
   );
   assert.match(
-    await importWarnings(world, twelveMugs, "?setStock=true&column=quantity=2&dryRun=true"),
+    await importErrorMessage(world, twelveMugs, "?setStock=true&column=quantity=2"),
     /suggests a delivery/,
   );
   assert.match(
@@ -63,13 +62,10 @@ test("a refused delivery adds nothing, and leaves its name free", async (t) => {
     ["name,qty\nHat,1", /Say where its units arrived/],
     ["name,qty,location\nHat,1,nroth", /Did you mean "north"/],
     ["name,sku,qty\nMug,MUG-2,1", /has the sku "MUG-1"/],
-    ["sku,qty,qty received\nMUG-1,12,", /has no units/],
-    ["sku,shipped,received\nMUG-1,12,11", /Choose with/],
-    ["sku,received (cases)\nMUG-1,1", /may change what its numbers mean/],
-    ["sku,ordered\nMUG-1,12", /recognized as the quantity/],
-    ["sku,on hand\nMUG-1,500", /whole stock/],
-    ["source_code,sku,status,quantity\ndefault,MUG-1,1,500", /whole stock/],
-    [await exportItemsText(world), /whole stock/],
+    ["sku,qty,qty received\nMUG-1,12,", /qty received/],
+    ["sku,shipped,received\nMUG-1,12,11", /shipped.*received/],
+    ["sku,on hand\nMUG-1,500", /bazaar count/],
+    [await exportItemsText(world), /bazaar count/],
   ] as const) {
     const message = await importErrorMessage(world, file, "?delivery=A");
     assert.match(message, expected);
@@ -91,22 +87,8 @@ test("a delivery changes only the stock, and finds variants by their options", a
   }));
   const rows = ["Tee,S,2", "Tee,M,4", "Tee,S,3", "Mug,,1"].map((row) => `${row},50,0.123,no,theirs,A7`);
   const headings = "name,size,qty received,quantity,price (JPY),active,description,location";
-  await importSuccessfully(world, [headings, ...rows].join("\n"), "?delivery=A");
+  await importSuccessfully(world, [headings, ...rows].join("\n"), "?delivery=A&column=quantity=3");
   assert.deepEqual(await allItems(world), expected);
-});
-
-test("a delivery asks before it reads a heading that may mean a date or a tick instead of the quantity", async (t) => {
-  const { world, stockOf } = await openMugShop(t);
-  for (const heading of ["Received", "Delivered", "Shipped", "Geliefert"]) {
-    const message = await importErrorMessage(world, `SKU,Qty,${heading}\nMUG-1,12,1`, "?delivery=A");
-    assert.match(message, new RegExp(`beside "Qty" may have dates.*--column .*${heading}`));
-  }
-  const file = "SKU,Qty,Received\nMUG-1,12,1";
-  await importSuccessfully(world, file, "?delivery=A&column=quantity=Qty");
-  assert.equal(await stockOf(), 512);
-  await importSuccessfully(world, file, "?delivery=B&column=quantity=Received");
-  await importSuccessfully(world, "SKU,On hand,Received\nMUG-1,513,2", "?delivery=C");
-  assert.equal(await stockOf(), 515);
 });
 
 test("a repetition is recognized after its items have changed, and says what was skipped", async (t) => {

@@ -2,8 +2,7 @@
  * Converts an import's findings to the JSON of HTTP replies, and declares the schemas of that JSON. A *finding* is
  * something to report about the file: a *problem* if it stops the import, and otherwise a *warning*. Its JSON has a
  * sentence for the command line, a `text` for screens, a code, facts, and *remedies*: the changes to the request that
- * may settle it. A *question* is a finding with `choices` for the user to answer. Depending on the request, it is a
- * problem or only a warning.
+ * may settle it. A *question* is a problem with `choices` for the user to answer.
  */
 
 import { present } from "../../../lib/assert.ts";
@@ -118,7 +117,7 @@ export function marketRefusalFinding({ reason, message, facts = {} }: HttpError)
 }
 
 /** Builds the `findingFields`. A choice is listed as a remedy too, because it changes the parameter `answer`. */
-function structuredFields({ code, details }: Finding, { text, facts, remedies }: Phrase): object {
+function structuredFields({ code, details, words: { text, facts, remedies } }: Finding): object {
   const answers = details.choices?.map(({ answer, ...shown }) => ({
     parameter: "answer",
     value: answer,
@@ -133,21 +132,11 @@ function structuredFields({ code, details }: Finding, { text, facts, remedies }:
  */
 export function findingToProblemJson(found: Finding): object {
   const { line, headings, choices } = found.details;
-  return { line, problem: found.words.message, headings, choices, ...structuredFields(found, found.words) };
+  return { line, problem: found.words.message, headings, choices, ...structuredFields(found) };
 }
 
-/**
- * Converts a finding that does not stop the import. A question is replaced by its `warningIfNotAsked`, which says what
- * the import does without an answer. That warning is about the whole file, so it has no line.
- */
 export function findingToWarningJson(found: Finding): object {
-  const { line, warningIfNotAsked } = found.details;
-  const words = warningIfNotAsked ?? found.words;
-  return {
-    line: warningIfNotAsked ? undefined : line,
-    warning: words.message,
-    ...structuredFields(found, words),
-  };
+  return { line: found.details.line, warning: found.words.message, ...structuredFields(found) };
 }
 
 /**

@@ -167,7 +167,7 @@ test("an import refuses a row whose `Product ID` belongs to an item with a diffe
     await importErrorMessage(hose),
     /The id "901" belongs to "Grüner Tee", but the row calls it "Garden Hose"/,
   );
-  assert.deepEqual(importCounts((await postImport(hose, "?column=sku=")).reply), [1, 0, 0]);
+  assert.deepEqual(importCounts((await postImport(hose, "?column=sku=&answer=skus=none")).reply), [1, 0, 0]);
   assert.deepEqual(await readStockPriceAndSku("Grüner Tee"), [0, 1_800, "901"]);
   assert.equal(await importWarnings("Product ID,Name,Price\n901,GRÜNER  TEE,19\n"), "");
   const reported = /^2: The sku "901" belongs to "Grüner Tee", but the row calls it "Sencha"/;

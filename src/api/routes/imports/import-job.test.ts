@@ -64,18 +64,13 @@ test("rival quantities are asked about with their totals, and a repeated deliver
   assert.deepEqual(await stocks(), [19, 93]);
 });
 
-test("an import without a job keeps its result, and warns of what a job would ask", async (t) => {
-  const { world, stocks, answer } = await openShop(t);
-  assert.match(await importWarnings(world, shipped, "?delivery=A"), /^.*10.*"Ship Qty".*6/);
-  assert.doesNotMatch(await importWarnings(world, shipped, "?delivery=A"), /Ship Qty/);
-  await answer(shipped, receive);
-  assert.match(await importWarnings(world, counted, setStockQuery), /^.*100.*"Count".*93/);
-  assert.match(
-    await importWarnings(world, "SKU,Description,Qty\nMUG-1,Cup,1", "?delivery=B"),
-    /different items/,
-  );
-  assert.deepEqual(await stocks(), [24, 100]);
-  assert.match(await importWarnings(world, priced), /^.*bazaar receive.*"Mug" from 12\.90 to 4\.10/);
+test("an import without a job asks what the job would ask, and changes nothing", async (t) => {
+  const { world, stocks } = await openShop(t);
+  const before = await stocks();
+  assert.match(await importErrorMessage(world, shipped, "?delivery=A"), /"Ship Qty"/);
+  assert.match(await importErrorMessage(world, counted, setStockQuery), /"Count"/);
+  assert.match(await importErrorMessage(world, priced), /bazaar receive/);
+  assert.deepEqual(await stocks(), before);
 });
 
 test("a delivery note changes a selling price only after the user insists on editing items", async (t) => {
@@ -246,9 +241,8 @@ test("parameters that contradict the job are malformed", async (t) => {
     "delivery=A",
     "column=price=Count",
     "answer=rows",
-    "answer=row=add",
     "answer=rows=add&answer=rows=last",
   ];
-  for (const query of ["?job=receive", "?answer=rows=add", ...extras.map((extra) => `${count}&${extra}`)])
+  for (const query of ["?job=receive", ...extras.map((extra) => `${count}&${extra}`)])
     assert.equal((await postImport(world, counted, query)).status, 400, query);
 });

@@ -38,18 +38,14 @@ async function openShop(t: TestContext) {
   };
   /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
   async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
-    const { problems } = await dryRun(file, `${query}&ask=true`);
+    const { problems } = await dryRun(file, `${query}`);
     assert.deepEqual(
       problems.map((one) => one.code),
       [code],
     );
     assert.doesNotMatch(problems[0]?.text ?? "", /--|\[object/);
     const remedy = problems[0]?.remedies.find((one) => one.value === value);
-    await importSuccessfully(
-      world,
-      file,
-      `?${query}&ask=true&${remedy?.parameter}=${encodeURIComponent(value)}`,
-    );
+    await importSuccessfully(world, file, `?${query}&${remedy?.parameter}=${encodeURIComponent(value)}`);
     return (await allItems(world)).slice(-3).map(({ quantity }) => quantity);
   }
   return { world, dryRun, follow };
@@ -66,34 +62,29 @@ test("a column with the market's skus is offered, whatever its heading says", as
   assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "no-item-column", "sku=Acme"), [3, 10, 12]);
 });
 
-test("skus are found after many unknown rows, and without `ask` the unknown items are still listed", async (t) => {
+test("skus are found after many unknown rows", async (t) => {
   const { dryRun } = await openShop(t);
   const unknown = Array.from({ length: 300 }, (_, i) => `X-${i},Other ${i},1\n`).join("");
   const file = `Acme Part #,Description,Qty\n${unknown}TEA,Assam,2`;
-  assert.deepEqual(codes((await dryRun(file, `${receive}&ask=true`)).problems), ["sku-column"]);
-  const { problems } = await dryRun(file, receive);
-  assert.deepEqual(codes(problems), ["sku-column", ...Array(99).fill("unknown-item")]);
+  assert.deepEqual(codes((await dryRun(file, `${receive}`)).problems), ["sku-column"]);
 });
 
 test("an edit in which the options decide changes that variant's price, and no name or sku", async (t) => {
   const { dryRun } = await openShop(t);
   const { problems, preview } = await dryRun(
     "Name,SKU,Size,Price\nShirt,SH-S,L,12",
-    "job=edit&ask=true&answer=variant=options",
+    "job=edit&answer=variant=options",
   );
   assert.deepEqual(problems, []);
   assert.deepEqual(preview, [{ line: 2, name: "Shirt - L", field: "priceMinor", before: 1000, after: 1200 }]);
 });
 
-test("a unit is a question unless it is a single piece or the item's own, and a warning without `ask`", async (t) => {
+test("a unit is a question unless it is a single piece or the item's own", async (t) => {
   const { dryRun, follow } = await openShop(t);
-  assert.deepEqual(
-    codes((await dryRun("SKU,Qty,Unit\nSH-S,2,pcs\nTEA,1,kg", `${receive}&ask=true`)).problems),
-    [],
-  );
+  assert.deepEqual(codes((await dryRun("SKU,Qty,Unit\nSH-S,2,pcs\nTEA,1,kg", `${receive}`)).problems), []);
   const file = "SKU,Qty,Unit\nSH-S,2,Tray";
   const { problems, warnings } = await dryRun(file, receive);
-  assert.deepEqual([codes(problems), codes(warnings)], [[], ["unknown-unit"]]);
+  assert.deepEqual([codes(problems), codes(warnings)], [["unknown-unit"], []]);
   assert.deepEqual(await follow(file, receive, "unknown-unit", "unit=confirm"), [12, 10, 10]);
 });
 
@@ -122,10 +113,7 @@ test("an export whose hidden columns are skipped does not undo a price that was 
     return `<col min="${number}" max="${number}" hidden="1"/>`;
   });
   const Items = sheetXml(rows).replace("<sheetData>", `<cols>${columns.join("")}</cols>$&`);
-  const { problems, preview } = await dryRun(
-    buildWorkbook({ Items }),
-    "job=edit&ask=true&answer=hidden-columns=skip",
-  );
+  const { problems, preview } = await dryRun(buildWorkbook({ Items }), "job=edit&answer=hidden-columns=skip");
   assert.deepEqual([problems, preview], [[], []]);
 });
 
@@ -138,7 +126,7 @@ test("a sku that a workbook shows with a prefix names its item", async (t) => {
       [['s="6"', "7"], "2"],
     ]),
   });
-  const { preview } = await dryRun(file, `${receive}&ask=true`);
+  const { preview } = await dryRun(file, `${receive}`);
   assert.partialDeepStrictEqual(preview, [{ name: "Jar", before: 1, after: 3 }]);
 });
 
@@ -159,14 +147,11 @@ test("a choice in Shopify's inventory says which units it applies, and the handl
   assert.ok(warnings.some(({ text }) => text.includes('"Available" is ignored')));
 });
 
-test("an invoice whose heading names the currency is a question in an edit, and a warning without `ask`", async (t) => {
+test("an invoice whose heading names the currency is a question in an edit", async (t) => {
   const { dryRun } = await openShop(t);
   const file = "SKU,Quantity,Unit Price,Extended Price USD\nTEA,3,4.10,12.30";
-  assert.deepEqual(codes((await dryRun(file, "job=edit&ask=true")).problems), ["possible-invoice"]);
-  assert.deepEqual((await dryRun(file, "job=edit&ask=true&answer=job=edit")).problems, []);
-  const { problems, warnings } = await dryRun(file, "job=edit");
-  assert.deepEqual([problems, warnings[0]?.code], [[], "possible-invoice"]);
-  assert.match(warnings[0]?.text ?? "", /from 12\.90 to 4\.10/);
+  assert.deepEqual(codes((await dryRun(file, "job=edit")).problems), ["possible-invoice"]);
+  assert.deepEqual((await dryRun(file, "job=edit&answer=job=edit")).problems, []);
 });
 
 test("a delivery warns that a column of backordered units is not deducted", async (t) => {
@@ -177,10 +162,7 @@ test("a delivery warns that a column of backordered units is not deducted", asyn
 
 test("a count sheet comes back without a question or warning", async (t) => {
   const { dryRun } = await openShop(t);
-  const { problems, warnings } = await dryRun(
-    "sku,name,location,counted\nTEA,Tea,default,9",
-    "job=count&ask=true",
-  );
+  const { problems, warnings } = await dryRun("sku,name,location,counted\nTEA,Tea,default,9", "job=count");
   assert.deepEqual([codes(problems), codes(warnings)], [[], []]);
 });
 

@@ -1,6 +1,6 @@
 /**
  * Declares and checks the query parameters of imports. `jobOf` combines them into the *job*: whether the file edits
- * items, is a delivery or counts the stock, and which doubts stop the import with a question.
+ * items, is a delivery or counts the stock.
  */
 
 import { similarRowModes } from "../../../features/imports/operation.ts";
@@ -15,33 +15,11 @@ import {
   parseUserColumnMapping,
 } from "../../imports/interpret/columns/user-column-mapping.ts";
 
-/**
- * Matches the id of any question. An answer has the form `ID=VALUE`, as in `quantity=Ship Qty`. The questions are:
- * - `hidden`, `hidden-columns`, `hidden-sheet`: Should the hidden rows, columns or sheet be read?
- * - `quantity`: Which column has the quantity?
- * - `unit`: Should rows with an unfamiliar unit of measure be read as they are?
- * - `units`: Should rows that list packs, or goods that did not arrive, be read as they are?
- * - `job`: Is the job right, although the file's title or headings suggest another job?
- * - `item`: Which column decides if two cells of a row name different items?
- * - `variant`: Does the sku or do the options decide if they name different items?
- * - `skus`: Does another column have the skus?
- * - `rows`: How should several counted rows of one item be combined? `rows-12` asks this only about the group of rows
- *   that starts at line 12.
- */
-const questionIdPattern =
-  /^(?:hidden(?:-columns|-sheet)?|quantity|units?|job|item|variant|skus|rows(?:-\d+)?)$/;
-
-/**
- * The parameters that turn on the questions about an ambiguous file, and that answer those questions. The import of
- * parcels has these two parameters too.
- */
+/** The parameters about questions, which the import of parcels has too. */
 export const questionParameters = {
-  ask: parameter(
-    "If true, Bazaar also asks the questions that docs/reference/findings.md marks with `may ask`. Otherwise they are warnings. An import of items must also send `job`.",
-    queryBoolean,
-  ),
+  ask: parameter("Has no effect. Bazaar always asks if a file leaves a doubt.", queryBoolean),
   answer: repeatedParameter(
-    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `quantity=Ship Qty`. You can repeat this parameter. An import of items must also send `job`.",
+    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `quantity=Ship Qty`. You can repeat this parameter.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) =>
       parseAnswers(values as string[]),
     ),
@@ -51,8 +29,8 @@ export const questionParameters = {
 function parseAnswers(given: readonly string[]): Answers | Invalid {
   const answers = new Map<string, string>();
   for (const answer of given) {
-    const [, id = "", value] = /^([^=]*)=(.+)$/s.exec(answer) ?? [];
-    if (value === undefined || !questionIdPattern.test(id))
+    const [, id = "", value] = /^([a-z][a-z\d-]*)=(.+)$/s.exec(answer) ?? [];
+    if (value === undefined)
       return invalid(
         `must be one of a question's choices, such as "quantity=Ship Qty"; got ${quoteCellText(answer)}`,
       );
@@ -67,7 +45,7 @@ const textList = field({ type: "array", items: { type: "string" } }, (values) =>
 
 export const importOptions = {
   job: parameter(
-    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. A file can be ambiguous, for example if either of two columns could be the quantity. If you send `job`, Bazaar refuses such a file, and lists `choices` for the parameter `answer`. Without `job`, it only warns.",
+    "What the file is for: `edit` adds and updates items, `receive` adds the units of a `delivery`, and `count` replaces the stock. `receive` and `count` change nothing but the stock. Default: `receive` if you send `delivery`, and otherwise `edit`.",
     oneOfWords("edit", "receive", "count"),
   ),
   ...questionParameters,
@@ -112,7 +90,7 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "If true, Bazaar refuses a stock count without a location for an item that is kept only at other locations than `default`, even if the item is sold out. This check is always on if you send `job`.",
+    "If true, `setStock` refuses a quantity without a location for an item that is kept only at other locations than `default`, even if the item is sold out. A count always does.",
     queryBoolean,
   ),
   refuseSurplus: parameter(
@@ -127,15 +105,16 @@ export const importOptions = {
 export type ImportOptions = ValuesOf<typeof importOptions>;
 
 /** Returns an error message if the other parameters contradict the job. */
-export function jobProblem({ job, answer, setStock, delivery, column }: ImportOptions): string | undefined {
-  if (job === undefined)
-    return answer === undefined ? undefined : "answer needs a job: add job=edit, job=receive or job=count";
-  if (setStock) return "setStock cannot be combined with job: to replace the stock, use job=count alone";
+export function jobProblem(options: ImportOptions): string | undefined {
+  const { setStock, delivery, column } = options;
+  const job = jobOf(options).kind;
+  if (setStock && options.job !== undefined)
+    return "setStock cannot be combined with job: to replace the stock, use job=count alone";
   if (job === "receive" && delivery === undefined)
     return "job=receive needs delivery=NAME, such as the note's number, so that a repetition adds nothing";
   if (job !== "receive" && delivery !== undefined)
     return `delivery cannot be combined with job=${job}: to add the units to the stock, use job=receive`;
-  if (job === "edit" || column === undefined) return undefined;
+  if ((job !== "receive" && job !== "count") || column === undefined) return undefined;
   // `column` maps item fields to the headings that the user has chosen. Deliveries and counts read only a few fields.
   // `stockColumns` is a copy of `column` with an empty heading for every other field. So if the two maps differ in a
   // field, the user has chosen a column that would not be read.
@@ -147,16 +126,7 @@ export function jobProblem({ job, answer, setStock, delivery, column }: ImportOp
   return `column names the ${fieldName}, but a delivery or count changes only stock: leave it out`;
 }
 
-function kindWithoutJob({ delivery, setStock }: ImportOptions): Job["kind"] {
-  if (delivery !== undefined) return "receive-without-questions";
-  return setStock ? "edit-and-set-stock" : "edit";
-}
-
-export function jobOf(options: ImportOptions): Job {
-  return {
-    kind: options.job ?? kindWithoutJob(options),
-    canAnswer: options.job !== undefined,
-    includesOptionalQuestions: options.ask === true,
-    answers: options.answer ?? new Map(),
-  };
+export function jobOf({ job, delivery, setStock, answer = new Map() }: ImportOptions): Job {
+  const impliedKind = delivery !== undefined ? "receive" : setStock ? "edit-and-set-stock" : "edit";
+  return { kind: job ?? impliedKind, answers: answer };
 }

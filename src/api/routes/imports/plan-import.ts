@@ -18,7 +18,8 @@ import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { Finding, finding, phrase } from "../../imports/findings/finding.ts";
-import { isReceiveOrCount, type Job, stopsImport, unanswered } from "../../imports/findings/job.ts";
+import { stopsImport } from "../../imports/findings/finding-codes.ts";
+import { isReceiveOrCount, type Job, unanswered } from "../../imports/findings/job.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
 import { type ItemFile, type ItemFileOptions, withQuestions } from "../../imports/interpret/item-file.ts";
 import { findItemTable, openItemFile } from "../../imports/interpret/open-item-file.ts";
@@ -96,9 +97,9 @@ export async function planImport(
     market: context.config.cluster,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
-    // If true, a row must name a location when its item is stocked only at other locations than `default`. Older
-    // programs, which send no `job` and so cannot answer questions, get this check only on request.
-    requiresLocation: (job.canAnswer || options.requireLocation === true) && location === undefined,
+    // If true, a row must name a location when its item is stocked only at other locations than `default`.
+    requiresLocation:
+      (job.kind !== "edit-and-set-stock" || options.requireLocation === true) && location === undefined,
     correctedItems: new Map(corrections.flatMap(({ items }) => [...items])),
   };
   const plan = new ImportPlan(file, planOptions, lookup, locations);
@@ -145,7 +146,7 @@ async function openFile(
   const opened = await openStockFile(bytes, options);
   if (opened instanceof Finding) return opened;
   const { questions, readings } = opened;
-  const blockingQuestions = questions.filter(({ code }) => stopsImport(options.job, code));
+  const blockingQuestions = questions.filter(({ code }) => stopsImport(code));
   const [openDefaultReading] = readings;
   if (openDefaultReading === undefined) return blockingQuestions;
   if (earlier === undefined && blockingQuestions.length > 0) return blockingQuestions;

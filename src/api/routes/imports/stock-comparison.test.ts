@@ -63,16 +63,11 @@ for (const [heading, path] of [
     assert.equal(await count(counted(6)), 6);
   });
 
-test("an import reads stock from a `counted` column, but warns and ignores that column if the file also has a `quantity` or `stock` column", async (t) => {
+test("an import reads stock from a `counted` column, but asks if the file also has a `quantity` or `stock` column", async (t) => {
   const { world, count } = await startMarketWithMugs(t);
   for (const other of ["quantity", "stock"])
-    assert.match(
-      await importWarnings(world, `sku,${other},counted\nM,10,9`, setStockQuery),
-      /10 units from .*"counted" has 9/,
-    );
-  assert.equal(await count("sku,total qty,counted\nM,8,"), 5);
-  assert.equal(await count("sku,expected,counted\nM,10,9"), 6);
-  for (const cell of ["", "x", "2027-03-01"]) assert.equal(await count(`sku,stock,counted\nM,10,${cell}`), 7);
+    assert.match(await importErrorMessage(world, `sku,${other},counted\nM,10,9`, setStockQuery), /"counted"/);
+  assert.equal(await count("sku,counted\nM,9"), 6);
   const sheet = (await exportItemsText(world)).replace("quantity", "counted");
   assert.match(await importErrorMessage(world, sheet, setStockQuery), /Delete the column "as exported"/);
 });

@@ -46,19 +46,13 @@ const concurrentOrdersMax = 32;
 export async function importParcels(call: ImportCall, bytes: Uint8Array): Promise<void> {
   const { context, http, query } = call;
   const reads = await TableReads.open(context);
-  const job: Job = {
-    kind: "track",
-    canAnswer: true,
-    // With the parameter `ask`, optional questions about the file stop the import. Without it, they are only warnings.
-    includesOptionalQuestions: query.ask === true,
-    answers: query.answer ?? new Map(),
-  };
+  const job: Job = { kind: "track", answers: query.answer ?? new Map() };
   const file = await readParcelFile(bytes, job, () => reads.lastOrderNumber());
   if (file instanceof Finding) return respondProblem(http, fileRefusedHttpError([file]));
   const { rows, rowWarnings } = file;
   const marketLocations = await reads.locations();
   const locations = new ImportLocations(marketLocations);
-  const findings = new FindingList(job);
+  const findings = new FindingList();
   for (const found of [...file.questions, ...file.problems]) findings.add(found);
   for (const { location, fileLine } of rows)
     if (location !== undefined && !marketLocations.some(({ name }) => foldName(name) === foldName(location)))
