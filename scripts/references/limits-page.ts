@@ -11,6 +11,7 @@ import {
 } from "../../src/api/http/request/limits.ts";
 import { importLimits } from "../../src/api/imports/findings/limits.ts";
 import { parcelRowsMax } from "../../src/api/imports/interpret/parcels/parcel-file.ts";
+import { chunkBytes } from "../../src/api/imports/read/text-encoding.ts";
 import { workbookLimits } from "../../src/api/imports/read/xlsx/workbook-limits.ts";
 import { buyerHoldSecondsMax } from "../../src/api/routes/holds/limits.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
@@ -147,6 +148,12 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   ],
   Files: [
     ["imported file", formatBytes(importLimits.fileBytes), 413],
+    [
+      "headings of an imported table",
+      `${formatNumber(importLimits.columnsMax)}, within the first ${formatBytes(chunkBytes)}`,
+      422,
+    ],
+    ["row of an imported table", formatBytes(importLimits.rowCharacters), 422],
     [
       "workbook",
       `${formatBytes(workbookLimits.unpackedBytes)} unpacked; ${formatBytes(workbookLimits.textBytes)} of text; ${formatNumber(workbookLimits.cells)} cells; ${workbookLimits.heapMiB} MiB of heap to read it`,

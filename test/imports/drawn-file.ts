@@ -180,7 +180,11 @@ export function saveText(dice: Dice, table: readonly (readonly string[])[]): Uin
   const separator = dice.pick([",", ";", "\t"]);
   const quote = (cell: string): string => (/[",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
   const text = table.map((row) => row.map(quote).join(separator)).join(dice.pick(["\n", "\r\n"]));
-  return dice.pick([Buffer.from(text), Buffer.from(text, "latin1"), Buffer.from(`\ufeff${text}`, "utf16le")]);
+  return dice.pick([
+    Buffer.from(text),
+    Buffer.from(`\ufeff${text}`),
+    Buffer.from(`\ufeff${text}`, "utf16le"),
+  ]);
 }
 
 export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet<Twist>): Attempt {

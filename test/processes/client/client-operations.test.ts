@@ -72,11 +72,14 @@ test("the typed client manages webhooks, ships orders and imports items", async 
   assert.partialDeepStrictEqual(await client.importItems(file), { added: 0, unchanged: 1 });
   await client.addLocation({ name: "north" });
   const bytes = Buffer.from("name;price;quantity\nMüsli;2,50;7\n", "latin1");
-  assert.partialDeepStrictEqual(await client.importItems(bytes, { location: "north" }), {
-    format: "table",
-    skipped: 0,
-    addedLocations: [],
-  });
+  assert.partialDeepStrictEqual(
+    await client.importItems(bytes, { location: "north", encoding: "windows-1252" }),
+    {
+      format: "table",
+      skipped: 0,
+      addedLocations: [],
+    },
+  );
   assert.partialDeepStrictEqual(await client.item("Müsli"), {
     item: { locations: [{ name: "north", quantity: 7 }] },
   });

@@ -92,6 +92,8 @@ interface StrippedNumber {
 /** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
 export function stripNumberFormatting(cell: string): StrippedNumber {
   if (/^[\d.,]*$/.test(cell)) return { number: cell, currency: undefined };
+  // No number is this long, and the steps below are slow on a huge text.
+  if (cell.length > 100) return { number: cell, currency: undefined };
   const isAscii = /^[\x20-\x7e]*$/.test(cell);
   // Leave a cell with superscript digits unchanged. They may be cents or a footnote, and the normalisation below would
   // turn them into ordinary digits.

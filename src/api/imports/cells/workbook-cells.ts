@@ -40,20 +40,21 @@ export const scientificCell = (stored: string): string =>
 
 /**
  * Converts an integer that is shown as a code, such as `A-017`, to a CSV cell. A code that only adds leading zeros,
- * such as `017`, needs no marker.
+ * such as `017`, needs no marker. `R17` may be a code or 17 rand, so it keeps the currency too: `R17|#17R`.
  */
-export const codeCell = (shown: string, integer: string): string =>
-  shown === integer.padStart(shown.length, "0") ? shown : `${shown}${numberMarker}#${integer}`;
+export const codeCell = (shown: string, integer: string, currency = ""): string =>
+  shown === integer.padStart(shown.length, "0") ? shown : `${shown}${numberMarker}#${integer}${currency}`;
 
 /** Returns the integer behind a code: `17` for `A-017|#17`. Any other cell is returned as it is. */
-export const withoutCodeFormat = (cell: string): string => /\uffff#(\d+)$/.exec(cell)?.[1] ?? cell;
+export const withoutCodeFormat = (cell: string): string => /\uffff#(\d+)\D{0,4}$/.exec(cell)?.[1] ?? cell;
 
 /** Removes a cell's marker and tag. A cell whose currency tag has more than 4 characters is returned unchanged. */
 export const withoutNumberMarker = (cell: string): string =>
-  cell.includes(numberMarker) ? cell.replace(/\uffff(?:.{0,4}|#\d+)$/, "") : cell;
+  cell.includes(numberMarker) ? cell.replace(/\uffff(?:#\d+)?\D{0,4}$/, "") : cell;
 
-/** Returns the tag after a cell's marker: a currency, `date`, `#17` for a code, or an empty string. */
-export const displayFormatOf = (cell: string): string => cell.slice(withoutNumberMarker(cell).length + 1);
+/** Returns the currency that a cell's format shows, `date`, or an empty string. */
+export const displayFormatOf = (cell: string): string =>
+  cell.slice(withoutNumberMarker(cell).length + 1).replace(/^#\d+/, "");
 
 export const isDateCell = (cell: string): boolean => displayFormatOf(cell) === "date";
 

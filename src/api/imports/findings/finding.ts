@@ -9,6 +9,7 @@
  * the command line, and as the label of a control in the browser.
  */
 import { type FindingCode, findingCodes } from "./finding-codes.ts";
+import { importLimits } from "./limits.ts";
 import { quoteCellText, quoteList } from "./quote-cell-text.ts";
 
 /** A change to the request that resolves a finding, such as adding `column=sku=Code`. */
@@ -47,9 +48,20 @@ const isPhrase = (part: Phrase | Facts): part is Phrase => "remedies" in part;
 const formatFact = (fact: Facts[string] = ""): string =>
   typeof fact === "object" ? quoteList(fact) : typeof fact === "string" ? quoteCellText(fact) : `${fact}`;
 
+/** A fact may be a cell of any length. This many UTF-16 units hold the longest name of an item. */
+const factLengthMax = 256;
+
+function boundFact(fact: Facts[string]): Facts[string] {
+  const cut = (text: string): string => text.slice(0, factLengthMax).toWellFormed();
+  if (typeof fact === "object") return fact.slice(0, importLimits.listLengthMax).map(cut);
+  return typeof fact === "string" ? cut(fact) : fact;
+}
+
 function renderPart(part: NonNullable<TemplatePart>): Partial<Phrase> {
   if (typeof part !== "object") return { message: `${part}` };
-  return isPhrase(part) ? part : { message: Object.values(part).map(formatFact).join(), facts: part };
+  if (isPhrase(part)) return part;
+  const facts = Object.fromEntries(Object.entries(part).map(([name, fact]) => [name, boundFact(fact)]));
+  return { message: Object.values(part).map(formatFact).join(), facts };
 }
 
 /** The template tag for a part of a finding's sentence. It collects the facts and remedies of the inserted values. */

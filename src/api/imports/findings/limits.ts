@@ -4,6 +4,10 @@
  */
 export const importLimits = {
   fileBytes: 64 * 1024 * 1024,
+  /** Maximum number of columns that have a heading. */
+  columnsMax: 2_000,
+  /** Maximum length of a row. It is high because descriptions can contain embedded images. */
+  rowCharacters: 4 * 1024 * 1024,
   /** An oversized upload is read and discarded, up to this many bytes, so that the client receives the refusal. */
   drainBytes: 256 * 1024 * 1024,
   /**

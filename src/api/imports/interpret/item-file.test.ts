@@ -44,9 +44,7 @@ const sameItemsByFileFormat: Readonly<Record<string, string | Uint8Array>> = {
   "as it is": plainCsv,
   "byte order mark": `\ufeff${plainCsv}`,
   "UTF-16 with a mark": utf16(`\ufeff${plainCsv}`),
-  "UTF-16 without a mark": utf16(plainCsv),
   "UTF-16, big-endian": utf16(`\ufeff${plainCsv}`).swap16(),
-  "Windows-1252": Buffer.from(plainCsv, "latin1"),
   "decomposed accents": plainCsv.normalize("NFD"),
   "old Mac line ends": plainCsv.replaceAll("\r\n", "\r"),
   "semicolons and decimal commas": plainCsv
@@ -146,10 +144,6 @@ const invalidFileCases: readonly (readonly [file: string | Uint8Array, cause: Re
   ['name,price\n"A,5\nB,6\n', /^2: A quotation mark/],
   ["name,currency\nA,EUR\n", /The currency "EUR" is not USD/],
   ["name\nKÃ¤se\n", /damaged .* wrong encoding/],
-  [Buffer.from("name\nCaf\x8e\n", "latin1"), /^file: Line 2 .*"CafŽ"/],
-  [Buffer.from("name\nK\x84se\n", "latin1"), /^file: Line 2 is in an encoding that cannot be recognised/],
-  [Buffer.from("name\n\xcf\xf0\xe8\xe2\xe5\xf2\n", "latin1"), /Line 2 .* or name its encoding/],
-  [Buffer.from("name\nK\xc3\xa4se\nK\xe4se\n", "latin1"), /Line 2 /],
 ];
 
 for (const [file, cause] of invalidFileCases)
@@ -255,7 +249,7 @@ test("long descriptions are shortened and line breaks removed, with a warning", 
       { line: 4, warning: "Line breaks and tabs in the title are read as spaces." },
     ],
   );
-  assert.match(await firstProblem(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
+  assert.match(await firstProblem(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: The row is longer than 4 MiB/);
 });
 
 test("a `product` column is read as the item's name, unless the file also has a column of names or variant options", async () => {

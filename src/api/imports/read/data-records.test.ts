@@ -4,7 +4,6 @@ import { countTurns } from "../interpret/read-file.test-support.ts";
 import { dataRecords } from "./data-records.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
 
-const utf8 = { label: "utf-8", skipped: 0, isAssumed: false };
 const header = { separator: ",", line: 1, headings: ["name", "price"], isSheet: false };
 
 for (const blank of ["\n", "\r", "\r\n", ",,,\n", " ,\t,\u00a0\r\n", '""," ",""\n'])
@@ -14,7 +13,7 @@ for (const blank of ["\n", "\r", "\r\n", ",,,\n", " ,\t,\u00a0\r\n", '""," ",""\
     assert.ok([...readRecords([text], ",", parseBlankRunOrRecord)].length <= 3);
     const records: TableRecord[] = [];
     const turns = await countTurns(async () => {
-      for await (const record of dataRecords({ bytes: Buffer.from(text), encoding: utf8, header }))
+      for await (const record of dataRecords({ bytes: Buffer.from(text), encoding: "utf-8", header }))
         records.push(record);
     });
     assert.deepEqual(records, [{ line: count + 2, cells: ["Tea", "1"] }]);
@@ -36,4 +35,11 @@ test("joining blank lines changes no other record, wherever the text is cut into
       JSON.stringify(text),
     );
   }
+});
+
+test("a run of combining marks is cut, so that normalizing a cell stays fast", async () => {
+  const bytes = Buffer.from(`name,price\na${"\u0301\u0323".repeat(15_000)}b,1\n`);
+  const names: unknown[] = [];
+  for await (const { cells } of dataRecords({ bytes, encoding: "utf-8", header })) names.push(cells[0]);
+  assert.deepEqual(names, [`a${"\u0301\u0323".repeat(64)}b`]);
 });

@@ -5,6 +5,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
+import { importLimits } from "../findings/limits.ts";
 import type { FoundTable } from "./found-table.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
@@ -47,11 +48,13 @@ function isBlank(cells: readonly string[]): boolean {
   return cells.every((cell) => cell === "" || cell === "```");
 }
 
-/** Returns a finding for the user if the record has an unclosed quotation mark, or more cells than headings. */
+/** Returns a finding for the user if the record does not end, or has more cells than headings. */
 export function recordProblem(
-  { cells, isUnclosed }: TableRecord,
+  { cells, isUnclosed, isTooLong }: TableRecord,
   { headings, isSheet }: HeadingRow,
 ): Finding | undefined {
+  if (isTooLong)
+    return finding.tooLarge`The row is longer than ${importLimits.rowCharacters / 2 ** 20} MiB. Shorten its longest cell, or close a quotation mark that is still open.`;
   if (isUnclosed)
     return finding.malformedRow`A quotation mark in this row is never closed. Add the closing mark, or write it twice if it is part of the cell's text.`;
   if (isSheet || !cells.some((cell, i) => i >= headings.length && cell !== "")) return undefined;

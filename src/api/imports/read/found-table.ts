@@ -12,11 +12,11 @@ import { importLimits } from "../findings/limits.ts";
 import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
 import type { HeadingRow } from "./heading-row.ts";
 import { readRecords } from "./table-records.ts";
-import { decodeText, detectEncoding, type TextEncoding } from "./text-encoding.ts";
+import { chunkBytes, decodeText, encodingOf } from "./text-encoding.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 import type { SheetText } from "./xlsx/workbook-sheets.ts";
 
-/** The text encoding and sheet that the user has chosen. Whatever is not given is detected from the file. */
+/** The text encoding and sheet that the user has chosen. */
 export interface TableOptions {
   readonly encoding?: string;
   readonly sheet?: string;
@@ -42,7 +42,8 @@ export interface TableKind<Header> {
 /** A table as CSV text, with its heading row. */
 export interface FoundTable<Header = HeadingRow> {
   readonly bytes: Uint8Array;
-  readonly encoding: TextEncoding;
+  /** A label of `TextDecoder`, such as `utf-8`. */
+  readonly encoding: string;
   readonly header: Header;
   /** The sheet that was read, if the file is a workbook. `others` are the unread sheets that have any content. */
   readonly sheet?: SheetText & { readonly others: readonly SheetText[] };
@@ -69,24 +70,30 @@ export async function findTable<Header extends HeadingRow>(
   if (isWorkbook(bytes)) return await findSheet(bytes, kind, options);
   if (options.sheet !== undefined)
     return finding.whichSheet`The file is not a workbook, so it has no sheets. Leave out ${without("sheet")}.`;
-  const encoding = await detectEncoding(bytes, options.encoding);
+  const encoding = await encodingOf(bytes, options.encoding);
   return encoding instanceof Finding ? encoding : findTableInText(bytes, encoding, kind, false);
 }
 
 function findTableInText<Header extends HeadingRow>(
   bytes: Uint8Array,
-  encoding: TextEncoding,
+  encoding: string,
   kind: TableKind<Header>,
   isSheet: boolean,
 ): FoundTable<Header> | Finding {
   // `decodeText` yields the text in pieces. The heading row is searched for only in the first piece.
   const [start = ""] = decodeText(bytes, encoding);
   const header = kind.findHeader(start, isSheet);
-  return header instanceof Finding ? header : { bytes, encoding, header };
+  const lines = start.split(/\r\n?|\n/);
+  const isCut = bytes.length > chunkBytes;
+  // A line that fills most of the piece, and goes on, may well be the row of headings that was not found.
+  if (header instanceof Finding)
+    return isCut && (lines.at(-1)?.length ?? 0) > start.length / 2 ? headingsTooLarge : header;
+  const columnCount = header.headings.filter((heading) => heading !== "").length;
+  const fits = columnCount <= importLimits.columnsMax && !(isCut && header.line === lines.length);
+  return fits ? { bytes, encoding, header } : headingsTooLarge;
 }
 
-/** The encoding of a sheet's CSV text. It has no byte order mark to skip, and is known instead of assumed. */
-const utf8Encoding = { label: "utf-8", skipped: 0, isAssumed: false } as const;
+const headingsTooLarge = finding.tooLarge`The headings must end within the first ${chunkBytes / 1024} KiB of the table, and name at most ${importLimits.columnsMax} columns. Delete the columns that you do not need.`;
 
 /**
  * The score of a sheet whose heading row was recognized, but has an error. Such a sheet may well be the table, so it
@@ -117,7 +124,7 @@ async function findSheet<Header extends HeadingRow>(
   for (const sheet of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
     const bytes = skipsHiddenColumns ? await withoutHiddenColumns(sheet, kind.internalHeading) : sheet.bytes;
-    tables.push({ sheet, table: findTableInText(bytes, utf8Encoding, kind, true) });
+    tables.push({ sheet, table: findTableInText(bytes, "utf-8", kind, true) });
     await setImmediate();
   }
   const bestScore = Math.max(...tables.map(({ table }) => score(table)));
@@ -153,7 +160,7 @@ async function withoutHiddenColumns(
 ): Promise<Uint8Array> {
   const emptied = new Set(hiddenColumns);
   const lines: string[] = [];
-  for (const { cells } of readRecords(decodeText(bytes, utf8Encoding), ",")) {
+  for (const { cells } of readRecords(decodeText(bytes, "utf-8"), ",")) {
     if (keptHeading !== undefined) emptied.delete(cells.indexOf(keptHeading));
     const shown = cells.map((cell, i) => (emptied.has(i) ? "" : quoteCsvCell(cell)));
     lines.push(shown.join());

@@ -6,19 +6,17 @@
  * told to accept `5" pipe`, it also keeps the quotation marks of `"pipe" `, whose closing mark a space follows.
  */
 
+import { importLimits } from "../findings/limits.ts";
+
 export interface TableRecord {
   /** The line on which the record begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
   /** Set if the record has an unclosed quotation mark. The rest of the file would be a single cell, and is not read. */
   readonly isUnclosed?: true;
+  /** Set with `isUnclosed` if the record has not ended within `importLimits.rowCharacters`. */
+  readonly isTooLong?: true;
 }
-
-/**
- * A record longer than this is assumed to have an unclosed quotation mark. The limit is high because descriptions can
- * contain embedded images.
- */
-const recordCharactersMax = 4 * 1024 * 1024;
 
 const [quote, tab, lineFeed, carriageReturn, space] = [0x22, 0x09, 0x0a, 0x0d, 0x20];
 
@@ -132,11 +130,11 @@ export function* readRecords(
     text = text.slice(start) + chunk;
     start = 0;
     // Wait until an unfinished record has doubled in length, so that a long one is not parsed again for every chunk.
-    if (text.length < Math.min(2 * unfinishedLength, recordCharactersMax)) continue;
+    if (text.length < Math.min(2 * unfinishedLength, importLimits.rowCharacters)) continue;
     yield* takeRecords(false);
     unfinishedLength = text.length - start;
-    if (unfinishedLength <= recordCharactersMax) continue;
-    yield { line, cells: [], isUnclosed: true };
+    if (unfinishedLength <= importLimits.rowCharacters) continue;
+    yield { line, cells: [], isUnclosed: true, isTooLong: true };
     return;
   }
   yield* takeRecords(true);

@@ -25,6 +25,7 @@ import type { RouteContext } from "../../http/route-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { finding } from "../../imports/findings/finding.ts";
 import { without } from "../../imports/findings/remedies.ts";
+import { mergedUnitsProblem } from "../../imports/read/merged-units.ts";
 import {
   applyCommittedImport,
   importRefusalProblem,
@@ -82,6 +83,10 @@ export class ItemImporter {
     // Instead of a plan, `planImport` may return an array of the errors that prevent one.
     if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
     const { findings } = planned.plan;
+    const { table, perLocationColumns } = planned.file;
+    const perLocation = perLocationColumns.map(({ columnIndex }) => columnIndex);
+    const merged = mergedUnitsProblem(table, [table.header.columns.get("quantity"), ...perLocation]);
+    if (merged) return respondProblem(http, fileRefusedHttpError([merged]));
     if (!dryRun && findings.problemCount > 0)
       return respondProblem(http, fileRefusedHttpError(findings.problems, findings.problemCount));
 

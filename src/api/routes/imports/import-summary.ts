@@ -3,7 +3,6 @@
 import { columnOptionName } from "../../imports/interpret/columns/user-column-mapping.ts";
 import { isOwnExport } from "../../imports/interpret/table-header.ts";
 import type { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
-import { findAccentedWord } from "../../imports/read/text-encoding.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
 import type { PlannedImport } from "./plan-import.ts";
 
@@ -21,7 +20,7 @@ function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }:
 /** `importSummarySchema` in api.ts describes each field of the result. */
 export function buildImportSummary({ file, plan, locations, delivery }: PlannedImport): object {
   const { totals, findings, listedChanges, preview, skippedUnknown: unknown, doubtfulLocations } = plan;
-  const { bytes, encoding, sheet } = file.table;
+  const { encoding, sheet } = file.table;
   const isRepeatedDelivery = delivery?.earlier !== undefined;
   const columns = Object.fromEntries([
     ...Array.from(file.columns, ([column, heading]) => [columnOptionName(column), heading] as const),
@@ -42,10 +41,8 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     addedLocations: isRepeatedDelivery ? [] : locations.added,
     format: file.shop?.name ?? (isOwnExport(file.table.header) ? "bazaar" : "table"),
     sheet: sheet?.name,
-    encoding: encoding.label,
+    encoding,
     columns,
     ignoredColumns: file.ignoredColumns(),
-    // A sample word lets the user check an encoding that was guessed.
-    example: encoding.isAssumed ? findAccentedWord(bytes) : undefined,
   };
 }

@@ -1,9 +1,9 @@
 /** Parses one row of an imported item file. item-row.ts explains the fields of the row before and after parsing. */
 
-import { type TermName, termKindOf, termNames } from "../../../../market/items/term-declarations.ts";
+import { type TermName, termNames } from "../../../../market/items/term-declarations.ts";
 import { cellText, formulaProblem } from "../../cells/cell-text.ts";
 import { readPairs } from "../../cells/pair-list.ts";
-import { isDateCell, uncomputedFormula } from "../../cells/workbook-cells.ts";
+import { uncomputedFormula } from "../../cells/workbook-cells.ts";
 import { Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { parseExportedCell } from "./exported-item.ts";
@@ -51,7 +51,7 @@ export function readItemRow(
     numbers.invalid ??
     (stocksOrProblem instanceof Finding ? stocksOrProblem : twoPricesProblem(numbers));
 
-  const terms = readSaleTerms(cells, numbers, warn);
+  const terms = readSaleTerms(cells, numbers);
   const exported = parseExportedCell(cells.exported ?? "");
   if (cells.exported && exported === undefined)
     return finding.damagedValue`This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
@@ -86,28 +86,11 @@ function twoPricesProblem({ price, priceMinor }: RowNumbers): Finding | undefine
 }
 
 /** Returns the terms of sale, such as limits and sale dates, as texts. A valid limit is written in plain digits. */
-function readSaleTerms(
-  cells: FieldTexts,
-  numbers: RowNumbers,
-  warn: AddRowWarning,
-): Partial<Record<TermName, string>> {
+function readSaleTerms(cells: FieldTexts, numbers: RowNumbers): Partial<Record<TermName, string>> {
   const terms: Partial<Record<TermName, string>> = {};
   for (const term of termNames) {
     const cell = numbers[term]?.toString() ?? cells[term];
-    if (!cell) continue;
-    const isWorkbookTime = termKindOf(term) === "time" && isDateCell(cell);
-    terms[term] = isWorkbookTime ? readDateCellAsUtc(term, cell, warn) : cellText(cell);
+    if (cell) terms[term] = cellText(cell);
   }
   return terms;
-}
-
-function readDateCellAsUtc(term: TermName, cell: string, warn: AddRowWarning): string {
-  warn(
-    finding.adjustedValue`A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.`,
-  );
-  const text = cellText(cell);
-  const hasTimeOfDay = text.includes(" ");
-  if (hasTimeOfDay) return `${text}Z`;
-  // For a date without a time, `availableUntil` includes the whole of that day.
-  return `${text} ${term === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
 }

@@ -4,7 +4,12 @@ import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../../market/values/names.ts";
 import { restoreFormulas } from "../../cells/formula-text.ts";
 import { type DecimalMark, mayMeanCurrency, type NumberFormat, readNumber } from "../../cells/numbers.ts";
-import { displayFormatOf, isDateCell, withoutNumberMarker } from "../../cells/workbook-cells.ts";
+import {
+  displayFormatOf,
+  isDateCell,
+  withoutCodeFormat,
+  withoutNumberMarker,
+} from "../../cells/workbook-cells.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { canonicalHeading, type FieldTexts, type ItemField, numberFields } from "./item-fields.ts";
@@ -112,7 +117,7 @@ function readQuantity(cell: string, format: RowFormat, warn: AddRowWarning): Num
 function readNumberCell(cell: string, format: RowFormat, rules: Omit<NumberFormat, "mark">): NumberOrReason {
   // The workbook reader appends a marker to a numeric cell that has decimals or a currency. A marked cell uses the
   // decimal point, even if the file's text cells have a decimal comma.
-  const text = withoutNumberMarker(cell);
+  const text = withoutNumberMarker(withoutCodeFormat(cell));
   return readNumber(text, { ...rules, mark: text === cell ? format.mark : "." });
 }
 

@@ -143,7 +143,7 @@ export async function readParcelFile(
     ]),
     howRead: {
       sheet: sheet?.name,
-      encoding: encoding.label,
+      encoding,
       columns: Object.fromEntries(Array.from(indexByField, ([field, i]) => [field, headings[i]])),
       ignoredColumns: headings.filter((_, columnIndex) => isIgnored(columnIndex)),
     },

@@ -13,6 +13,8 @@ export interface CellFormat {
    * `"A-"000` has three digits, and so gives the four texts `["A-", "", "", ""]`.
    */
   readonly codeTexts?: readonly string[];
+  /** The fixed texts around the text of a text cell: `["A-", ""]` for the format `"A-"@`. */
+  readonly aroundText?: readonly string[];
   /** Set for the format `0.00`. A sku may have it, and must then be read as `101.10`, not as `101.1`. */
   readonly hasTwoDecimals?: true;
   /** The currency that is shown beside the number, such as `€` or `EUR`. */
@@ -47,45 +49,41 @@ export function parseCellFormat(id: number, pattern = builtInFormatPatterns[id])
   const showsNumber = /[0#?]|general|standard/i.test(placeholders);
   if (showsDateOrTime && !showsNumber) return { isDate: true };
   const currency = findShownCurrency(pattern);
-  return currency === undefined ? parseCodeFormat(pattern) : { currency };
+  return { ...parseCodeFormat(pattern), ...(currency && { currency }) };
 }
 
 function findShownCurrency(pattern: string): string | undefined {
   // Keep only the characters that are displayed. `[$¥-411]` displays ¥, while `[$-411]` only names a locale, and `_€`
   // is a space as wide as €.
   const shown = pattern.replace(/[_*].|\[(?:\$([^\]-]*))?[^\]]*\]|["\\]/g, "$1").normalize("NFKC");
-  // The code format `"PEN-"000` must not be taken for the currency PEN. So a `-0` after a word is matched as part of
-  // the word, and `PEN-0` is no currency.
-  const words = shown.match(/[\p{L}\p{Sc}]+(?:-0)?/gu);
+  const words = shown.match(/[\p{L}\p{Sc}]+/gu);
   return words?.find((word) => currenciesForSymbol(word).length > 0);
 }
 
 /**
- * Recognizes a format that shows an integer as a code: with leading zeros, as `00000` and `000\-00` do, or after a
- * prefix, as `"A-"0` does. A format that adds a unit, such as `00" pcs"`, shows an amount, which must stay a number.
+ * Recognizes a format that adds fixed texts or leading zeros to a value, as `00000`, `000\-00`, `"SKU"0` and `"A-"@` do.
+ * A word after a space, as in `0" pcs"`, is a unit, and no part of a code.
  */
 function parseCodeFormat(pattern: string): CellFormat {
-  // This list becomes `codeTexts`. Each digit placeholder `0` starts a new text.
+  // Each placeholder starts a new text.
   const texts = [""];
-  // A token is a quoted text, an escaped character, padding (`_)`), a setting (`[Red]`), or any other single character.
-  for (const [token, quoted, escaped] of pattern.matchAll(/"([^"]*)"|\\(.)|[_*].|\[[^\]<=>]*\]|./g)) {
-    // A semicolon ends the format for positive numbers. The formats for negative numbers, zero and text are ignored.
+  let isForText = false;
+  // A token is a quoted text, an escaped character, padding (`_)`), a setting (`[Red]`), a placeholder with the optional
+  // digits before it, or any other single character.
+  const tokens = /"([^"]*)"|\\(.)|[_*].|\[[^\]<=>]*\]|(#*0|#+|General|@)|./gi;
+  for (const [token, quoted, escaped, placeholder] of pattern.matchAll(tokens)) {
+    // A semicolon ends the format for positive numbers. The formats for negative numbers and zero are ignored.
     if (token === ";") break;
-    // A code has no condition (the `[` of `[>99]`), optional digit (`#`, `?`), separator, percent sign or text (`@`).
-    if (/^[[#?.,%@]$/.test(token)) return {};
-    const isPaddingOrSetting = quoted === undefined && escaped === undefined && token.length > 1;
-    if (token === "0") texts.push("");
-    else if (!isPaddingOrSetting) texts[texts.length - 1] += quoted ?? escaped ?? token;
+    // A code has no condition (the `[` of `[>99]`), fraction, separator or percent sign.
+    if (/^[[?.,%]$/.test(token)) return {};
+    isForText ||= token === "@";
+    if (placeholder !== undefined) texts.push("");
+    else texts[texts.length - 1] += quoted ?? escaped ?? (token.length > 1 ? "" : token);
   }
   // This is how the format shows the number zero, such as `A-000` or `00 pcs`.
-  const shown = texts.join("0");
-  const hasWordAfterDigits = /^.*0 \p{L}/u.test(shown);
-  // A padded code is exactly `00`, or has three zeros with at most one character between neighbors, as in `00-0`.
-  const isPadded = /^(?:00$|.*0.?0.?0)/u.test(shown);
-  // A prefix ends in a hyphen, as in `A-0`.
-  const hasPrefix = /^.*\w-0/u.test(shown);
-  const isCode = !hasWordAfterDigits && (isPadded || hasPrefix);
-  return isCode && texts.length > 1 ? { codeTexts: texts } : {};
+  const shown = texts.join("0").trim();
+  if (texts.length === 1 || shown === "0" || /0 \p{L}/u.test(shown)) return {};
+  return { codeTexts: texts, ...(isForText && { aroundText: texts }) };
 }
 
 /**

@@ -55,25 +55,42 @@ export function elementValueVisitor(element: string, take: (value: string) => vo
 
 export const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
 
-export async function readWorkbookContents(archive: WorkbookArchive): Promise<WorkbookContents> {
-  const { admit: checkUnpackedSize, read } = archive;
-  const [relationsPath, workbookPath] = ["xl/_rels/workbook.xml.rels", "xl/workbook.xml"];
-  await checkUnpackedSize([relationsPath, workbookPath]);
+/**
+ * Reads where the parts are to which the part `source` refers. The empty `source` is the archive itself, which refers
+ * to its main part. `pathsById` has the worksheets, and `pathsByType` the other parts.
+ */
+async function readRelations(
+  archive: WorkbookArchive,
+  source: string,
+): Promise<Record<"pathsById" | "pathsByType", ReadonlyMap<string | undefined, string>>> {
+  const { dir, base } = posix.parse(source);
+  const relationsPath = posix.join(dir, "_rels", `${base}.rels`);
   const pathsById = new Map<string | undefined, string>();
-  const pathsByType = new Map<string, string>();
-  // The workbook refers to its other files by id, and the relations file maps those ids to paths.
-  await read(relationsPath, {
+  const pathsByType = new Map<string | undefined, string>();
+  await archive.admit([relationsPath]);
+  await archive.read(relationsPath, {
     open(_, attribute) {
-      const path = posix.resolve("/xl", attribute("Target") ?? "").slice(1);
+      const path = posix.resolve("/", dir, attribute("Target") ?? "").slice(1);
       const type = posix.basename(attribute("Type") ?? "");
       if (type === "worksheet") pathsById.set(attribute("Id"), path);
       else pathsByType.set(type, path);
     },
   });
+  return { pathsById, pathsByType };
+}
+
+export async function readWorkbookContents(archive: WorkbookArchive): Promise<WorkbookContents> {
+  const { admit: checkUnpackedSize, read } = archive;
+  const workbookPath =
+    (await readRelations(archive, "")).pathsByType.get("officeDocument") ?? "xl/workbook.xml";
+  const { pathsById, pathsByType } = await readRelations(archive, workbookPath);
+  await checkUnpackedSize([workbookPath]);
   const sheets = new Map<string, SheetTab>();
   let [countsFrom1904, needsCalculation] = [false, false];
-  const isWorkbook = await read(workbookPath, {
+  let isWorkbook = false;
+  await read(workbookPath, {
     open(name, attribute) {
+      isWorkbook ||= name === "workbook";
       if (name === "workbookPr") countsFrom1904 ||= isTrue(attribute("date1904"));
       if (name === "calcPr") needsCalculation = isTrue(attribute("fullCalcOnLoad"));
       const path = name === "sheet" ? pathsById.get(attribute("id")) : undefined;

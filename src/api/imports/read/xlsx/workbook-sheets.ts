@@ -13,7 +13,9 @@ import {
   uncomputedFormula,
 } from "../../cells/workbook-cells.ts";
 import { saveAsCsvAdvice } from "../../findings/remedies.ts";
+import { readRecords, type TableRecord } from "../table-records.ts";
 import { formatCode } from "./cell-format.ts";
+import { type MergedRange, withMergedCells } from "./merged-cells.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {
   elementValueVisitor,
@@ -31,6 +33,8 @@ export interface SheetText extends SheetTab {
   readonly hiddenLines: ReadonlySet<number>;
   /** The hidden columns with content, as indexes from 0. */
   readonly hiddenColumns: ReadonlySet<number>;
+  /** For each column with a cell that is merged over several rows: the last line that repeats such a cell. */
+  readonly mergedColumns: ReadonlyMap<number, number>;
 }
 
 /** Returns every sheet as CSV, or a sentence that tells the user why the workbook cannot be read. */
@@ -42,9 +46,11 @@ export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetT
     const sheets: SheetText[] = [];
     for (const [path, tab] of contents.sheets) {
       const hidden = { hiddenLines: new Set<number>(), hiddenColumns: new Set<number>() };
-      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hidden))))
+      const ranges: MergedRange[] = [];
+      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hidden, ranges))))
         throw new Error(`${path} is missing`);
-      sheets.push({ ...tab, bytes: writer.endSheet(), ...hidden });
+      const mergedColumns = ranges.length > 0 ? mergeCells(writer, ranges) : new Map();
+      sheets.push({ ...tab, bytes: writer.endSheet(), ...hidden, mergedColumns });
     }
     return sheets;
   } catch (error) {
@@ -52,6 +58,15 @@ export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetT
     const cause = (error instanceof Error ? error.message : String(error)).slice(0, 200);
     return { problem: `The workbook cannot be read (${cause}). ${saveAsCsvAdvice}` };
   }
+}
+
+/** Writes the current sheet again with its merged cells, and returns its `mergedColumns`. */
+function mergeCells(writer: SheetWriter, ranges: readonly MergedRange[]): Map<number, number> {
+  const mergedColumns = new Map<number, number>();
+  const rows = writer.takeRows();
+  for (const { line, cells } of withMergedCells(rows, ranges, (at, index) => mergedColumns.set(index, at)))
+    for (const [columnIndex, text = ""] of cells.entries()) writer.write(line, columnIndex + 1, text);
+  return mergedColumns;
 }
 
 interface StoredCell {
@@ -66,15 +81,30 @@ interface StoredCell {
 const columnNumber = (letters: string): number =>
   [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - "A".charCodeAt(0) + 1, 0);
 
+/** Parses a range such as `B2:C4`. */
+function parseRange(reference: string): MergedRange[] {
+  const [, left, top, right = "", bottom] = /^([A-Z]{1,3})(\d+):([A-Z]{1,3})(\d+)$/.exec(reference) ?? [];
+  if (left === undefined) return [];
+  return [
+    {
+      top: Number(top),
+      bottom: Number(bottom),
+      left: columnNumber(left) - 1,
+      right: columnNumber(right) - 1,
+    },
+  ];
+}
+
 /**
- * Returns a visitor for a sheet's XML, which passes each cell to `writer` and notes the hidden rows and columns. In
- * that XML, `c` is a cell, `f` its formula, `t` its type, `s` its style, and `ht` a row's height. `r` is a position
- * such as `B7`. A row or cell without a position follows the previous one.
+ * Returns a visitor for a sheet's XML, which passes each cell to `writer`, and notes the hidden rows and columns and the
+ * merged ranges. In that XML, `c` is a cell, `f` its formula, `t` its type, `s` its style, and `ht` a row's height. `r`
+ * is a position such as `B7`. A row or cell without a position follows the previous one.
  */
 function sheetCellVisitor(
   contents: WorkbookContents,
   writer: SheetWriter,
   { hiddenLines, hiddenColumns }: Record<"hiddenLines" | "hiddenColumns", Set<number>>,
+  mergedRanges: MergedRange[],
 ): XmlVisitor {
   let [row, column] = [0, 0];
   let isRowHidden = false;
@@ -96,6 +126,7 @@ function sheetCellVisitor(
       }
       if (name === "col" && (isTrue(attribute("hidden")) || Number(attribute("width")) === 0))
         isColumnHidden.fill(1, Number(attribute("min")) - 1, Number(attribute("max")));
+      if (name === "mergeCell") mergedRanges.push(...parseRange(attribute("ref") ?? ""));
       if (name === "f") cell.isFormula = true;
       if (name !== "c") return;
       const [, letters = "", digits = row] = /^([A-Z]+)(\d+)$/.exec(attribute("r") ?? "") ?? [];
@@ -114,13 +145,15 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
     isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation);
   if (isUncomputedFormula) return uncomputedFormula;
   if (value === "") return "";
-  if (type === "s") return contents.strings[Number(value)] ?? "#REF!";
+  const { isDate, isScientific, codeTexts, aroundText, hasTwoDecimals, currency } =
+    contents.formats[style] ?? {};
+  const shownText = (text: string): string => (aroundText && text !== "" ? aroundText.join(text) : text);
+  if (type === "s") return shownText(contents.strings[Number(value)] ?? "#REF!");
   if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";
   // A stored time has no zone. The appended `Z` prevents it from being parsed as the server's local time.
   if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
-  if (type === "e" && !isErrorValue(value)) return "#VALUE!";
-  if (type !== "n") return value;
-  const { isDate, isScientific, codeTexts, hasTwoDecimals, currency } = contents.formats[style] ?? {};
+  if (type === "e") return isErrorValue(value) ? value : "#VALUE!";
+  if (type !== "n") return shownText(value);
   if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
   // Writers spell one number in several ways: Google Sheets stores 424 as `424.0`.
   const number = numberCell(value, currency, hasTwoDecimals);
@@ -128,8 +161,10 @@ function cellText(value: string, { type, style, isFormula }: StoredCell, content
   // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
   // kept their digits.
   if (isScientific && /^\d{1,6}0+$/.test(number)) return scientificCell(value);
-  // `codeTexts` is set if the number format shows an integer as a code, such as 17 as `A-017`.
-  return codeTexts && /^\d+$/.test(number) ? codeCell(formatCode(number, codeTexts), number) : number;
+  const integer = codeTexts && numberCell(value);
+  return integer && /^\d+$/.test(integer)
+    ? codeCell(formatCode(integer, codeTexts), integer, currency)
+    : number;
 }
 
 /** Writes the CSV text of all sheets into one buffer, one sheet after another. */
@@ -160,6 +195,15 @@ class SheetWriter {
     );
     sheet.row = row;
     sheet.column = column;
+  }
+
+  /** Empties the current sheet, and returns the rows that it had. */
+  takeRows(): Iterable<TableRecord> {
+    const { start } = this.#sheet;
+    const text = this.#buffer.toString("utf8", start, this.#length);
+    this.#length = start;
+    this.#sheet = { start, row: 1, column: 0, width: 0 };
+    return readRecords([`${text}\n`], ",");
   }
 
   endSheet(): Uint8Array<ArrayBuffer> {

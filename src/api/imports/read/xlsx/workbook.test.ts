@@ -9,7 +9,12 @@ import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
-const nothingHidden = { isHidden: false, hiddenLines: new Set(), hiddenColumns: new Set() };
+const nothingHidden = {
+  isHidden: false,
+  hiddenLines: new Set(),
+  hiddenColumns: new Set(),
+  mergedColumns: new Map(),
+};
 
 test("reading a workbook keeps the digits of skus, removes floating-point noise from numbers, and reports errors by row", async () => {
   const items = sheetXml([
@@ -134,13 +139,13 @@ test("a price cell whose format shows another currency than the market's is refu
   assert.deepEqual((await summarizeFile(file, { currency: "CNY" })).rows, ["A 120000"]);
   const signs = { '"R$" 0.00': "R$", '#,##0"円"': "円", "0\\ [$CHF]": "CHF", "\\£0;[Red]0": "£" };
   for (const [code, currency] of Object.entries(signs))
-    assert.deepEqual(parseCellFormat(164, code), { currency });
+    assert.equal(parseCellFormat(164, code).currency, currency);
   for (const code of ["[$-411]0", "0.00\\ _€", '0 "PCS"', "General"])
     assert.deepEqual(parseCellFormat(164, code), {});
   assert.deepEqual(parseCellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
 });
 
-test('date cells are read as UTC in both Excel date systems, and "available until" includes the whole last day', async () => {
+test("a date cell is read as a text without a zone, in both of Excel's date systems", async () => {
   for (const [day, settings] of [
     [46_447, ""],
     [44_985, '<workbookPr date1904="1"/>'],
@@ -155,9 +160,8 @@ test('date cells are read as UTC in both Excel date systems, and "available unti
       job: testJob(),
     });
     assert.ok(!(file instanceof Finding));
-    const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
+    const terms = { availableFrom: "2027-03-01 10:00:00", availableUntil: "2027-03-01" };
     assert.deepEqual(await collectRows(file), [{ line: 2, name: "A", terms }]);
-    assert.match(file.rowWarnings.warnings()[0]?.words.message ?? "", /read as UTC/);
   }
 });
 
@@ -217,9 +221,14 @@ test("a code is read as its format shows it, however the writer spells the numbe
     '"A0-"0': "A0-424",
     '"PEN-"000': "PEN-424",
     '0000"/B"': "0424/B",
+    '"SKU"0': "SKU424",
+    '"TOP"#': "TOP424",
+    "\\XGeneral": "X424",
+    '0"XL"': "424XL",
+    '"A-"@': "A-424",
   };
   for (const [code, text] of Object.entries(codes)) assert.equal(shown(code), text, code);
-  for (const amount of ['0000" pcs"', '"x"0', "#,##0", "0.000", "[$€-407]0000", "[<99]0000;0", "General"])
+  for (const amount of ['0000" pcs"', "#,##0", "0.000", "[$€-407]0", "@", "[<99]0000;0", "General"])
     assert.equal(shown(amount), "424", amount);
 });
 
