@@ -31,7 +31,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "cli",
   ],
   "src/recovery": ["plan", "sources", "carry-over", "survey", "report", "carry-out", "entrances"],
-  "src/api/imports": ["findings", "cells", "read", "interpret", "match", "plan", "submit"],
+  "src/api/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan", "submit"],
   "src/features": [
     "customers",
     "orders",

@@ -194,7 +194,7 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
     ["key", dice.pick(job === "track" ? ["order", "Order #"] : ["SKU", "sku", "Artikelnummer"])],
     ["value", dice.pick(valueHeadings[job])],
   ]);
-  const draft: Draft = { headings, rows, truths: [`answer=quantity=${headings.get("value")}`] };
+  const draft: Draft = { headings, rows, truths: [`column=quantity=${headings.get("value")}`] };
   for (const twist of Object.keys(twistWriters) as Twist[])
     if (twists.has(twist)) twistWriters[twist](draft, dice, job, spare);
   const roles = dice.shuffle([...headings.keys()]);

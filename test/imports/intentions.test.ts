@@ -140,7 +140,7 @@ test("count: a number typed under `on hand` in Bazaar's export of items becomes 
     const item = meant.items.find(({ sku }) => sku === books.orders[0]?.sku) as Item;
     item.onHand += dice.pick([-4, -1, 2]);
     rows.find((row) => row.includes(item.sku))?.splice(headings.indexOf(heading), 1, `${item.onHand}`);
-    const truths = [`answer=quantity=${heading}`, "answer=job=count"];
+    const truths = [`column=quantity=${heading}`, "answer=job=count"];
     await carryOut(draw, attemptWith(dice, "count", [headings, ...rows], meant, truths));
   }));
 

@@ -4,7 +4,6 @@
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { isDeepStrictEqual } from "node:util";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
@@ -15,8 +14,10 @@ import { Dice } from "./table-spellings.ts";
 type Shop = Awaited<ReturnType<typeof shopFor>>;
 
 interface Findings {
-  readonly problems?: readonly { readonly choices?: readonly { readonly answer: string }[] }[];
-  readonly warnings?: readonly { readonly warning: string }[];
+  readonly problems?: readonly {
+    readonly code: string;
+    readonly choices?: readonly { readonly answer: string }[];
+  }[];
 }
 
 interface ShopState {
@@ -141,8 +142,18 @@ test("a delivery or a count is right or asks, and true answers make it right", a
   await checkCases(t, cases, async ({ dice, job, sheet, hasTrap, before, meant, read, send }) => {
     let query = `job=${job}`;
     for (let { error } = await send(query); error !== undefined; { error } = await send(query)) {
-      assert(hasTrap, "an ordinary sheet needs no answer");
+      // Integers under such a heading may be units or money.
+      const hasAmounts = sheet.table
+        .slice(0, 3)
+        .some((row) => row.includes("Amount") || row.includes("Total"));
+      assert(hasTrap || hasAmounts, "an ordinary sheet needs no answer");
       assert.deepEqual(await read(), before, "a question changes nothing");
+      if (error.problems?.some(({ code }) => code === "which-columns")) {
+        assert(!query.includes("column="), "one round settles the columns");
+        query += `&column=${encodeURIComponent(`quantity=${sheet.answers.get("quantity")}`)}`;
+        asked.add("quantity");
+        continue;
+      }
       const offered =
         error.problems?.find(({ choices }) => choices)?.choices?.map(({ answer }) => answer) ?? [];
       const [id = ""] = offered[0]?.split("=") ?? assert.fail("refused without a question");
@@ -156,23 +167,11 @@ test("a delivery or a count is right or asks, and true answers make it right", a
       asked.add(id.replace(/\d+/, "N"));
     }
     assert.deepEqual(await read(), meant);
-    const repeat = await send(job === "receive" ? "job=receive" : query);
+    const repeat = await send(query);
     assert.equal(repeat.error, undefined, "a repeat asks nothing");
     assert.deepEqual(await read(), meant, "a repeat changes nothing");
   });
   // A trap need not lead to a question, so only a long run is sure to meet every kind.
   if (cases > 400)
     assert.deepEqual([...asked].sort(), ["hidden", "item", "job", "quantity", "rows", "rows-N", "units"]);
-});
-
-test("without a job, an import that gives other units than the true ones warns of the cause", async (t) => {
-  await checkCases(t, byDepth(6, 12, 240), async ({ job, sheet, before, meant, read, send }) => {
-    const { data } = await send(job === "count" ? "setStock=true" : "");
-    const now = await read();
-    if (data === undefined) return assert.deepEqual(now, before);
-    if (isDeepStrictEqual(now.free, meant.free)) return;
-    const headings = ["quantity", "item"].flatMap((id) => sheet.answers.get(id) ?? []);
-    const cause = new RegExp(`hidden|"(${headings.join("|")})"`);
-    assert.match(data.warnings?.map(({ warning }) => warning).join("\n") ?? "", cause);
-  });
 });

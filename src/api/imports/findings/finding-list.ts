@@ -30,11 +30,4 @@ export class FindingList {
     this.warnings.unshift(...warnings.slice(0, importLimits.listLengthMax));
     this.warnings.splice(importLimits.listLengthMax);
   }
-
-  /** Adds the question whether another column holds the skus. It replaces unknown items, which it would explain. */
-  addSkuColumnQuestion(question: Finding): void {
-    if (this.problems.some(({ code }) => code === "unknown-item"))
-      this.problemCount = this.problems.length = 0;
-    this.add(question);
-  }
 }

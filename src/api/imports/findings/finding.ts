@@ -37,7 +37,7 @@ export interface Phrase {
   readonly message: string;
   /** The words for the browser, where a remedy is the label of a control. */
   readonly text: string;
-  readonly facts: Facts;
+  readonly facts: Readonly<Record<string, unknown>>;
   readonly remedies: readonly Remedy[];
 }
 
@@ -94,11 +94,6 @@ interface Details {
   /** The file's headings, if choosing other columns may resolve the finding. */
   readonly headings?: readonly string[];
   readonly choices?: readonly Choice[];
-  /**
-   * A request that has not opted in to this question gets this warning in its place. For example, a question about
-   * hidden columns becomes "This import reads hidden columns".
-   */
-  readonly warningIfNotAsked?: Phrase;
 }
 
 export class Finding {

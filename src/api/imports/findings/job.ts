@@ -15,13 +15,11 @@ import type { JobKind } from "./finding-codes.ts";
 export type Answers = ReadonlyMap<string, string>;
 
 export interface Job {
-  readonly kind: JobKind | "receive-without-questions" | "edit-and-set-stock";
-  readonly canAnswer?: boolean;
+  readonly kind: JobKind | "edit-and-set-stock";
   readonly answers: Answers;
 }
 
 export function baseKindOf({ kind }: Job): JobKind {
-  if (kind === "receive-without-questions") return "receive";
   return kind === "edit-and-set-stock" ? "count" : kind;
 }
 

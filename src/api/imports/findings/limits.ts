@@ -20,7 +20,7 @@ export const importLimits = {
    * compared with all variants of its product. A stocktake's totals per item are checked at the same pace.
    */
   slowRowsBetweenYields: 25,
-  /** If a row matches no item, its other cells are searched for known skus. This is the maximum number of such rows. */
+  /** This many rows of a file are searched for the market's skus in columns that are not read. */
   rowsSearchedForSkus: 10_000,
   /** Maximum number of ids, names and skus that one query looks up. */
   keysPerQuery: 2_000,

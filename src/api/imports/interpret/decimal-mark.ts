@@ -15,7 +15,7 @@ import { decimalRemedy } from "../findings/remedies.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
 import { numberFields } from "./columns/item-fields.ts";
-import { isAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
+import { isLineAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
@@ -88,7 +88,7 @@ async function gatherEvidence(
     ...perLocationColumns.map(({ columnIndex }) => columnIndex),
   ];
   const ignoredMoneyIndexes = (columns.has("price") ? [] : headings).flatMap((heading, columnIndex) =>
-    isPriceHeading(heading) || isAmountHeading(heading) ? columnIndex : [],
+    isPriceHeading(heading) || isLineAmountHeading(heading) ? columnIndex : [],
   );
   let hasRows = false;
   for await (const { line, cells } of records) {

@@ -6,26 +6,49 @@
  * texts by item field, and notes which columns it has read.
  */
 
-import { type Finding, finding } from "../findings/finding.ts";
-import { changesOnlyStock, type Job, unanswered } from "../findings/job.ts";
+import type { Finding } from "../findings/finding.ts";
+import { isReceiveOrCount, unanswered } from "../findings/job.ts";
+import { type ColumnTable, describeColumns } from "../map/column-question.ts";
+import { normalizeHeading } from "../map/heading-key.ts";
+import type { Doubt } from "../map/mapping.ts";
 import { type FoundTable, unreadSheetWarnings } from "../read/found-table.ts";
 import { hiddenColumnsQuestion, hiddenSheetQuestion } from "../read/hidden-parts.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import { normalizeHeading } from "./columns/heading-meaning.ts";
 import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
-import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import type { ColumnField, UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { ItemFile, ItemFileOptions } from "./item-file.ts";
 import type { ConversionOptions, RowConversion } from "./row-conversion.ts";
 import { isOwnExport, type TableHeader } from "./table-header.ts";
 
+/** `alsoRead` has the columns that a shop's format reads. They are known only after a pass over the rows. */
+export function describeItemColumns(
+  table: FoundTable<TableHeader>,
+  doubts: readonly Doubt<ColumnField>[],
+  alsoRead: Iterable<number> = [],
+): Promise<ColumnTable> {
+  const { vocabulary, mapping, perLocationColumns, restrictions, shop } = table.header;
+  const otherMeanings = new Map([
+    ...Array.from(alsoRead, (i) => [i, shop?.format.name ?? "parent"] as const),
+    ...restrictions.filter(({ read }) => read).map(({ columnIndex }) => [columnIndex, "status"] as const),
+    ...perLocationColumns.map(
+      ({ columnIndex, name }) => [columnIndex, `quantity @ ${name.slice(0, 100)}`] as const,
+    ),
+  ]);
+  return describeColumns(table, vocabulary, mapping, doubts, otherMeanings);
+}
+
+/** `questions` are those about the table that the caller has found. */
 export function describeTable(
   table: FoundTable<TableHeader>,
   conversion: RowConversion,
   options: ItemFileOptions & ConversionOptions,
-): Omit<ItemFile, "rows" | "rowWarnings" | "addsLocationsWithoutAsking"> {
+  questions: readonly Finding[],
+): Omit<ItemFile, "rows" | "rowWarnings" | "columnTable"> {
   const { header } = table;
   const { job, userColumnMapping } = options;
-  const columns = new Map(Array.from(header.columns, ([field, i]) => [field, header.headings[i] ?? ""]));
+  const columns = new Map(
+    Array.from(header.columns, ([field, i]) => [field, header.headings[i] || `${i + 1}`]),
+  );
   const ignoredColumns = (): string[] => {
     const isIgnored = createIgnoredTest(header, conversion);
     return header.headings.filter((_, i) => isIgnored(i));
@@ -47,10 +70,12 @@ export function describeTable(
     skusAreProductIds:
       !userColumnMapping.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
     quantityMeaningAt: quantityMeaningByLocation(header, userColumnMapping),
-    quantityMayBeYesNo: header.quantityMayBeYesNo && header.shop === undefined,
+    addsLocationsWithoutAsking:
+      !isReceiveOrCount(job) &&
+      (userColumnMapping.has("location") || header.shop?.format.columns.location !== undefined),
     mayHaveSumsOverLocations: mayHaveSumsOverLocations(header, conversion, options),
-    warnings: () => fileWarnings(table, conversion, job),
-    questions: () => unanswered(job, hiddenSheetAndColumnQuestions(table, conversion)),
+    warnings: () => unreadSheetWarnings(table),
+    questions: () => [...questions, ...unanswered(job, hiddenSheetAndColumnQuestions(table, conversion))],
   };
 }
 
@@ -66,21 +91,6 @@ function hiddenSheetAndColumnQuestions(table: FoundTable<TableHeader>, conversio
 function createIgnoredTest({ headings }: TableHeader, conversion: RowConversion): (i: number) => boolean {
   const indexesRead = conversion.columnIndexesRead();
   return (i) => headings[i] !== "" && !indexesRead.has(i);
-}
-
-function fileWarnings(table: FoundTable<TableHeader>, conversion: RowConversion, job: Job): Finding[] {
-  const { header } = table;
-  // `quantityWarning` says that the file has several quantity columns. Only an edit keeps this warning. A delivery or
-  // a count gets a question about those columns instead.
-  const aboutHeader = header.warnings.filter((one) => job.kind === "edit" || one !== header.quantityWarning);
-  const warnings = [...unreadSheetWarnings(table), ...aboutHeader];
-  if (changesOnlyStock(job)) return warnings;
-  const unread = conversion.yesNoColumns.unread(createIgnoredTest(header, conversion));
-  if (unread.length === 0) return warnings;
-  return [
-    ...warnings,
-    finding.unreadColumn`These yes/no columns were not read: ${{ unread }}. If one says which items are for sale, name it "active", and write yes or no in it.`,
-  ];
 }
 
 /** Whether a quantity in the file may be an item's total over several locations, and not the stock at one location. */

@@ -14,7 +14,6 @@ import type { TableRecord } from "../read/table-records.ts";
 import type { FieldTexts } from "./columns/item-fields.ts";
 import { type ItemFileRow, type RowCells, rowQuantities } from "./columns/item-row.ts";
 import { readItemRow } from "./columns/read-item-row.ts";
-import { contradicts } from "./columns/rival-columns.ts";
 import type { RowFormat } from "./columns/row-numbers.ts";
 import type { ShopRowConverter } from "./shop-rows.ts";
 import type { NonItemDetector, StockDetailsReader } from "./stock-rows.ts";
@@ -42,6 +41,8 @@ export function pickCells(record: readonly string[], header: TableHeader): RowCe
 export interface ReadContext {
   readonly header: TableHeader;
   readonly rowFormat: RowFormat;
+  /** The column `Product ID`, if the skus are under a heading such as `Product Code/SKU`. */
+  readonly productIdIndex: number | undefined;
   /**
    * `read` converts a record's cells to those of Bazaar's own columns, by the rules of a shop platform's export or of a
    * generic table. `columnIndexesRead` are the columns that it has looked at, besides those of the item fields.
@@ -95,14 +96,11 @@ export async function* readRows(
 /** Parses a record, or returns a finding. Returns `undefined` for a row without item data. */
 function readRecord(
   record: TableRecord,
-  { header, rowFormat, converter, warnings, skipUnknown, nonItemDetector }: ReadContext,
+  { header, rowFormat, converter, warnings, skipUnknown, nonItemDetector, productIdIndex }: ReadContext,
 ): ItemFileRow | SkippedRow | Finding | undefined {
   const { line, cells } = record;
   const malformed = recordProblem(record, header);
   if (malformed !== undefined) return malformed;
-  // Two columns with the same meaning must agree in every row.
-  const contradiction = header.duplicateColumns.find((one) => contradicts(cells, ...one.columnIndexes));
-  if (contradiction !== undefined) return contradiction.problem;
   const warn = (warning: Finding): void => warnings.add(line, warning);
   const nonItem = nonItemDetector?.(cells);
   if (nonItem instanceof Finding) return nonItem;
@@ -119,9 +117,9 @@ function readRecord(
   for (const index of [...header.columns.values(), ...converter.columnIndexesRead])
     valueProblem ??= formulaProblem(header.headings[index] ?? "", cells[index] ?? "")?.at(line);
   if (valueProblem) return skipUnknown ? { ...row, unreadableCell: valueProblem } : valueProblem;
-  if (header.productIdColumnIndex === undefined) return row;
+  if (productIdIndex === undefined) return row;
   // Bazaar 0.3 stored the cell under `Product ID` as the sku, so an existing item may have this cell as its sku.
-  const productIdCell = withoutNumberMarker(cells[header.productIdColumnIndex] ?? "");
+  const productIdCell = withoutNumberMarker(cells[productIdIndex] ?? "");
   return productIdCell === "" || exceedsNameLength(productIdCell) ? row : { ...row, productIdCell };
 }
 

@@ -33,7 +33,6 @@ const adjustedTableCases: Readonly<
     ['Mug "Tall & blue"', 'Cup "size <M>"'],
     /is HTML/,
   ],
-  "an empty rival column": ["name,EAN,UPC\nMug,,42", ["Mug [42]"], /"UPC" was read .* nothing under "EAN"/],
 };
 
 for (const [what, [file, rows, warning]] of Object.entries(adjustedTableCases))

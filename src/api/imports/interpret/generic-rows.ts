@@ -16,6 +16,7 @@ import {
   shortenText,
   toSingleLine,
 } from "../cells/fitted-text.ts";
+import { writePairs } from "../cells/pair-list.ts";
 import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
@@ -65,6 +66,10 @@ export class GenericRowConverter {
     // The texts in Bazaar's own export came from a market, so they need no adjustment.
     if (isOwnExport(this.#header)) return { ...original, cells };
     const { name, sku, description = "" } = cells;
+    if (this.#header.columns.has("product")) {
+      const inColumns = writePairs(readRowOptions(createCellLookup(this.#layout, record), this.#layout));
+      if (inColumns !== "") cells.options = [cells.options, inColumns].filter(Boolean).join("; ");
+    }
     let identity: RowCells["identity"] = {};
     // A name is adjusted only if it is within this limit. A longer name suggests a missing quotation mark in the file.
     // Such a name stays unchanged, so that the row is refused later.
@@ -108,7 +113,7 @@ export class GenericRowConverter {
   }
 
   #hasVariantColumns(): boolean {
-    return this.#layout.variantColumnIndexes.length > 0;
+    return this.#layout.variantColumnIndexes.length > 0 && !this.#header.columns.has("product");
   }
 }
 

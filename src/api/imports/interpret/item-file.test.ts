@@ -9,7 +9,7 @@ import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
 import type { ItemFileOptions } from "./item-file.ts";
 import { openItemFile } from "./open-item-file.ts";
-import { collectRows, countTurns, summarizeFile, testJob } from "./read-file.test-support.ts";
+import { collectRows, countTurns, testJob } from "./read-file.test-support.ts";
 
 const dollarOptions = { currency: "USD", decimals: 2, job: testJob() } as const;
 
@@ -19,7 +19,7 @@ async function readFileRows(
 ): Promise<readonly FileRow[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { ...dollarOptions, ...options });
-  return opened instanceof Finding ? [opened] : await collectRows(opened);
+  return Array.isArray(opened) ? opened : await collectRows(opened);
 }
 
 async function firstProblem(
@@ -104,21 +104,23 @@ test("re-importing an export resolves ambiguous prices such as 1.250 by comparin
   assert.match(await firstProblem('name,price\nA,1.250\nB,12.500\nC,"2,5"\n', dinars), /^2: "1.250" may be/);
 });
 
+const unclearHeading = /^1: .* may mean cents, another currency or several units/;
+
 const invalidFileCases: readonly (readonly [file: string | Uint8Array, cause: RegExp])[] = [
   ["", /^file: The file is empty/],
   ["PK\u0003\u0004…", /workbook.*CSV UTF-8/],
-  ["Käse,17.99\n", /No row has column names/],
-  ["price,quantity\n1,2\n", /^1: No column has the items' names or skus/],
-  ["EAN,Barcode,price\n1,2,3\n", /"EAN" \(column 1\) and "Barcode" \(column 2\) may be the sku/],
-  ["name,price (EUR)\nA,1\n", /^1: The column "price \(EUR\)" is not in USD/],
+  ["Käse,17.99\n", /No column is known to name the items/],
+  ["price,quantity\n1,2\n", /^1: .* No column is known to name the items/],
+  ["EAN,Barcode,price\n1,2,3\n", /Column 1, "EAN", is one of several .* Column 2, "Barcode"/],
+  ["name,price (EUR)\nA,1\n", unclearHeading],
   ["name,price\nA,17,99\n", /^2: The row has more cells/],
-  ["name,Price (EUR cents)\nA,1799\n", /^1: /],
-  ["name,Prix (centimes)\nA,1799\n", /^1: .*"centimes".* name it "price cents"/],
-  ["name,Price ¢\nA,1799\n", /^1: .* not in USD/],
-  ["name,Preis (pro 100 Stück)\nA,1799\n", /^1: .*"pro 100 Stück"/],
-  ["name,Price (per 1000)\nA,1799\n", /^1: .*"per 1000"/],
-  ["name,Stock (USD)\nA,170\n", /^1: .* has amounts of money/],
-  ["name,Quantity (dozens)\nA,1\n", /^1: .*"dozens".* name it "quantity"/],
+  ["name,Price (EUR cents)\nA,1799\n", unclearHeading],
+  ["name,Prix (centimes)\nA,1799\n", unclearHeading],
+  ["name,Price ¢\nA,1799\n", unclearHeading],
+  ["name,Preis (pro 100 Stück)\nA,1799\n", unclearHeading],
+  ["name,Price (per 1000)\nA,1799\n", unclearHeading],
+  ["name,Stock (USD)\nA,170\n", unclearHeading],
+  ["name,Quantity (dozens)\nA,1\n", unclearHeading],
   ["name,price\nA,99¢\n", /^2: The price "99¢" is in cents; write it in USD/],
   ["name,price\nA,¢99\n", /^2: The price "¢99" is in cents/],
   ["name,price\nA,17⁹⁹\n", /^2: .* is not a number/],
@@ -148,7 +150,7 @@ const invalidFileCases: readonly (readonly [file: string | Uint8Array, cause: Re
 
 for (const [file, cause] of invalidFileCases)
   test(`an invalid item file is refused with a message that names the cause: ${cause.source.slice(0, 50)}`, async () => {
-    assert.match(await firstProblem(file), cause);
+    assert.match(await firstProblem(file, { hasLocations: true }), cause);
   });
 
 test('a price heading with "(in cents)" is read as cents, and a harmless remark such as "(USD)" is ignored', async () => {
@@ -233,7 +235,7 @@ test("exported text that looks like a formula gets an apostrophe, and an import 
 test("long descriptions are shortened and line breaks removed, with a warning", async () => {
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
   const opened = await openItemFile(Buffer.from(file), dollarOptions);
-  assert.ok(!(opened instanceof Finding));
+  assert.ok(!Array.isArray(opened));
   assert.deepEqual(withoutLines(await collectRows(opened)), [
     { name: "Tea pot", description: `${'a "b" '.repeat(21)}a…` },
     { name: "Cup", description: "two lines" },
@@ -257,37 +259,32 @@ test("a `product` column is read as the item's name, unless the file also has a 
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
   assert.deepEqual(await first("product,name,options\nAir,Big,\n"), { name: "Big", product: "Air" });
-  const { rows, warnings } = await summarizeFile("product,name\nAir,Big\n");
-  assert.deepEqual(rows, ["Big"]);
-  assert.match(warnings.join(), /"product" was not read.* --column product="product"/);
-  const userColumnMapping = new Map([["product", "product"]] as const);
-  assert.deepEqual((await summarizeFile("product,name\nAir,Big\n", { userColumnMapping })).rows, [
-    "Big of Air ()",
-  ]);
+  assert.deepEqual(await first("product,name\nAir,Big\n"), { name: "Big", product: "Air" });
+  assert.deepEqual(await first("product,name,Size\nAir,Big,42\n"), {
+    name: "Big",
+    product: "Air",
+    options: [{ name: "Size", value: "42" }],
+  });
   assert.deepEqual(await first("product,options\nAir,size=42\n"), {
     name: "Air - 42",
     product: "Air",
     options,
   });
-  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing at pH=7 or more\n"), {
-    name: "Soap",
-  });
+  assert.match(await firstProblem("Name,Uses\nSoap,washing\n"), /"Uses", has cells that do not fit/);
 });
 
-test("an import ignores the `location` column unless the market has locations or the file lists one item at several locations", async () => {
+test("the rows of one item at several locations are merged", async () => {
   const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
-  assert.deepEqual(withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
-    ...{ name: "A", priceMinor: 100, quantityAtDefault: 4, isDefaultLocationNamed: true },
-    stocksElsewhere: [
-      { location: "north", quantity: 2 },
-      { location: "south", quantity: 0 },
-    ],
-  });
-  assert.deepEqual(withoutLines(await readFileRows(file))[0], {
-    name: "A",
-    priceMinor: 100,
-    quantityAtDefault: 2,
-  });
+  assert.deepEqual(
+    withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`, { hasLocations: true }))[0],
+    {
+      ...{ name: "A", priceMinor: 100, quantityAtDefault: 4, isDefaultLocationNamed: true },
+      stocksElsewhere: [
+        { location: "north", quantity: 2 },
+        { location: "south", quantity: 0 },
+      ],
+    },
+  );
   const located = await readFileRows(file, { hasLocations: true, location: "east" });
   assert.deepEqual(
     located.map((row) => "stocksElsewhere" in row && row.stocksElsewhere),
@@ -310,7 +307,7 @@ test("the reader yields to the event loop between long rows, and within long run
   for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(2 ** 16)]) {
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollarOptions);
-    assert.ok(!(opened instanceof Finding));
+    assert.ok(!Array.isArray(opened));
     assert.equal(await countTurns(() => collectRows(opened)), 4);
   }
 });

@@ -7,6 +7,7 @@
 import type { DecimalMark } from "../cells/numbers.ts";
 import type { Finding } from "../findings/finding.ts";
 import type { WarningCollector } from "../findings/warning-collector.ts";
+import type { ColumnTable } from "../map/column-question.ts";
 import type { FoundTable, TableOptions } from "../read/found-table.ts";
 import type { ItemField } from "./columns/item-fields.ts";
 import type { QuantityMeaning } from "./columns/quantity-meaning.ts";
@@ -25,6 +26,12 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimals: number;
   /** Whether the market has other locations than `default`. */
   readonly hasLocations?: boolean;
+  /** The names of the market's locations. */
+  readonly locationNames?: readonly string[];
+  /** Looks up the market's items that have these skus. */
+  itemsWithSkus?(
+    skus: readonly string[],
+  ): Promise<readonly { readonly name: string; readonly sku?: string | undefined }[]>;
   /** The decimal mark, if the user specified it. Otherwise it is detected from the file's numbers. */
   readonly decimalMark?: DecimalMark;
   /** The location that the user gave for the file's quantities. */
@@ -66,8 +73,8 @@ export interface ItemFile {
    * size, that distinguishes variants.
    */
   readonly possibleOptions: readonly string[];
-  /** Whether a quantity column such as `In stock` has only 0 and 1, so that it may really mean no and yes. */
-  readonly quantityMayBeYesNo: boolean;
+  /** Every column, with its first cells and what it is read as. */
+  readonly columnTable: ColumnTable;
   /** Warnings about ignored data that may have been meant for import. Complete only after all rows have been read. */
   warnings(): readonly Finding[];
   /** The unanswered questions about the table as a whole. Complete only after all rows have been read. */
@@ -81,9 +88,3 @@ export interface ItemFile {
   /** The parsed rows. They can be iterated only once. */
   readonly rows: AsyncIterable<FileRow> | Iterable<FileRow>;
 }
-
-/** Returns the file with further questions, which come before its own. */
-export const withQuestions = (file: ItemFile, questions: readonly Finding[]): ItemFile => ({
-  ...file,
-  questions: () => [...questions, ...file.questions()],
-});

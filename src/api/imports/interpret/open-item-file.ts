@@ -5,108 +5,101 @@
  *     Item   Price   Qty      `columns` maps the item fields `name`, `price` and `quantity` to these headings
  *     Mug    4.50    3        a row with the name `Mug`, the price 450 (in cents) and the quantity 3
  *     Bowl   abc     5        a `Finding` about the price in line 3
- *
- * The request's *job* says what the file is for. The jobs `receive` and `count` must first settle which column has the
- * quantity, so stock-file.ts calls `findItemTable` and `openFoundTable` itself. All other jobs use `openItemFile`.
  */
 
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import type { DecimalMark } from "../cells/numbers.ts";
 import { Finding } from "../findings/finding.ts";
-import { addsToStock, changesOnlyStock, isReceiveOrCount, unanswered } from "../findings/job.ts";
+import { addsToStock, baseKindOf, changesOnlyStock, isReceiveOrCount, unanswered } from "../findings/job.ts";
 import { WarningCollector } from "../findings/warning-collector.ts";
+import { columnQuestion } from "../map/column-question.ts";
+import { normalizeHeading } from "../map/heading-key.ts";
+import { headingsQuestion } from "../map/heading-search.ts";
+import { confirmDoubts } from "../map/mapping.ts";
 import { dataRecords } from "../read/data-records.ts";
 import { type FoundTable, findTable } from "../read/found-table.ts";
+import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
 import type { TableRecord } from "../read/table-records.ts";
-import { withOnlyDeliveryColumns } from "./columns/delivery-columns.ts";
+import { findColumnDoubts, firstLocationsDoubt } from "./column-doubts.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import { normalizeHeading } from "./columns/heading-meaning.ts";
-import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
+import { numberFields } from "./columns/item-fields.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
-import { describeTable } from "./describe-table.ts";
-import { findFileQuestions } from "./file-questions.ts";
+import { describeItemColumns, describeTable } from "./describe-table.ts";
 import { type ReadContext, readRows } from "./file-rows.ts";
-import { deliveryHeaderProblem, headerProblem } from "./header-problem.ts";
-import { type ItemFile, type ItemFileOptions, withQuestions } from "./item-file.ts";
+import { headerProblem } from "./header-problem.ts";
+import type { ItemFile, ItemFileOptions } from "./item-file.ts";
 import { toStoredName } from "./item-names.ts";
-import { dropLocationColumnIfShelves, redundantLocationProblem } from "./location-column.ts";
 import { mergeLocationRows } from "./location-rows.ts";
+import { otherJobQuestion } from "./other-job-question.ts";
 import { type ConversionOptions, prepareRowConversion, type RowConversion } from "./row-conversion.ts";
 import { rowLimitProblem } from "./row-limit.ts";
 import { createNonItemDetector, createStockDetailsReader } from "./stock-rows.ts";
-import { isOwnExport, itemTableKind, type TableHeader } from "./table-header.ts";
+import {
+  isOwnExport,
+  itemTableKind,
+  mapItemColumns,
+  productIdIndexOf,
+  type TableHeader,
+} from "./table-header.ts";
+import { unitsQuestion } from "./units-question.ts";
 
-export async function openItemFile(bytes: Uint8Array, options: ItemFileOptions): Promise<ItemFile | Finding> {
-  const table = await findItemTable(bytes, options);
-  if (table instanceof Finding) return table;
-  const file = await openFoundTable(table, options);
-  if (file instanceof Finding) return file;
-  return withQuestions(file, unanswered(options.job, await findFileQuestions(table, options)));
-}
+/** Returns the file with its rows ready to read, or the refusal or the questions that prevent reading them. */
+export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): Promise<ItemFile | Finding[]> {
+  const { job, currency, correctedNames, userColumnMapping = new Map() } = given;
+  const table = await findItemTable(bytes, { ...given, userColumnMapping });
+  if (table instanceof Finding) return [table];
+  const { header } = table;
+  const tooManyRows = await rowLimitProblem(table);
+  if (tooManyRows !== undefined) return [tooManyRows];
 
-/** Finds the table of items in a file, and chooses the columns that the job reads. */
-export function findItemTable(
-  bytes: Uint8Array,
-  options: ItemFileOptions,
-): Promise<FoundTable<TableHeader> | Finding> {
-  const { currency, job } = options;
-  return findTable(bytes, itemTableKind(currency, userColumnMappingOf(options), job), options);
-}
+  const kind = baseKindOf(job);
+  const questions = unanswered(job, [
+    hiddenRowsQuestion(table),
+    otherJobQuestion(kind === "track" ? "edit" : kind, table, currency),
+  ]);
+  const doubts = await findColumnDoubts(table, given);
+  const aboutColumns = columnQuestion(table, await describeItemColumns(table, doubts));
+  const readsNumbers = aboutColumns !== undefined || numberFields.some((field) => header.columns.has(field));
+  const unsettled = [aboutColumns ?? [], headingsQuestion(header, job, readsNumbers)].flat();
+  if (unsettled.length > 0) return [...unsettled, ...questions];
+  const problem = headerProblem(header, currency, given.location);
+  if (problem !== undefined) return [problem.at(header.line).withHeadingsToChoose(header.headings)];
+  if (kind !== "edit") questions.push(...unanswered(job, [await unitsQuestion(table, given)]));
 
-/** The columns that the user has chosen, and those that the job turns off. */
-export function userColumnMappingOf({
-  job,
-  userColumnMapping = new Map(),
-}: ItemFileOptions): UserColumnMapping {
-  return changesOnlyStock(job) ? withOnlyDeliveryColumns(userColumnMapping) : userColumnMapping;
-}
-
-/** Checks a table as a whole, and returns the file with its rows ready to read. */
-export async function openFoundTable(
-  found: FoundTable<TableHeader>,
-  given: ItemFileOptions,
-): Promise<ItemFile | Finding> {
-  const { job, correctedNames } = given;
-  // A delivery or a count may have several rows for one item, which a later stage adds up. The exception is a count
-  // from a shop platform, whose rows are grouped by that platform's rules.
-  const addsUpRows = addsToStock(job) || (job.kind === "count" && found.header.shop === undefined);
-  const options = { ...given, userColumnMapping: userColumnMappingOf(given), addsUpRows };
   // Each call starts a new pass over the file. A record is one row as a list of cells.
-  const records = () => (correctedNames?.size ? withMarketNames(found, correctedNames) : dataRecords(found));
-
-  const tooManyRowsProblem = await rowLimitProblem(found);
-  if (tooManyRowsProblem !== undefined) return tooManyRowsProblem;
-  // A column `Location` may name shelves instead of stock locations. The new `header` then leaves that column out.
-  const { header, addsLocationsWithoutAsking } = await dropLocationColumnIfShelves(
-    records(),
-    found.header,
-    options,
-  );
-  const problem =
-    headerProblem(header, options.currency, options.userColumnMapping) ??
-    (job.kind === "receive-without-questions"
-      ? deliveryHeaderProblem(header, options.userColumnMapping)
-      : undefined) ??
-    redundantLocationProblem(header, options.location);
-  if (problem !== undefined) return problem.at(header.line).withHeadingsToChoose(header.headings);
-  const decimalMark = options.decimalMark ?? (await findDecimalMark(records(), header, options));
-  if (decimalMark instanceof Finding) return decimalMark;
-
+  const records = () => (correctedNames?.size ? withMarketNames(table, correctedNames) : dataRecords(table));
+  const decimalMark = given.decimalMark ?? (await findDecimalMark(records(), header, given));
+  if (decimalMark instanceof Finding) return [decimalMark];
+  // A later stage adds up an item's rows in a delivery or a count, except in a shop's export, which groups them itself.
+  const addsUpRows = addsToStock(job) || (job.kind === "count" && header.shop === undefined);
+  const options = { ...given, userColumnMapping, addsUpRows, decimalMark };
   const conversion = await prepareRowConversion(records, header, options);
   const rowWarnings = new WarningCollector();
-  const rows = readRows(
-    records(),
-    createReadContext(header, conversion, rowWarnings, { ...options, decimalMark }),
-  );
+  const rows = readRows(records(), createReadContext(header, conversion, rowWarnings, options));
   // With a `location` column, an item may have a row for each location: `Mug, north, 3` and `Mug, south, 5`.
   const mergesRows = header.columns.has("location") && !addsUpRows;
-  const fileRows = mergesRows ? await mergeLocationRows(rows) : rows;
   return {
-    ...describeTable({ ...found, header }, conversion, options),
-    addsLocationsWithoutAsking,
+    ...describeTable(table, conversion, options, questions),
+    columnTable: await describeItemColumns(table, [], conversion.columnIndexesRead()),
     rowWarnings,
-    rows: fileRows,
+    rows: mergesRows ? await mergeLocationRows(rows) : rows,
   };
+}
+
+async function findItemTable(
+  bytes: Uint8Array,
+  options: ItemFileOptions & Pick<ConversionOptions, "userColumnMapping">,
+): Promise<FoundTable<TableHeader> | Finding> {
+  const table = await findTable(bytes, itemTableKind(options), options);
+  if (table instanceof Finding || !changesOnlyStock(options.job)) return table;
+  // A delivery or a count adds no locations. So in a market that has none, its column `Location` names bins.
+  const [namesPlaces] = await confirmDoubts(
+    table,
+    table.header.mapping,
+    firstLocationsDoubt(table.header, options),
+  );
+  const header = namesPlaces ? mapItemColumns(table.header, options, true) : table.header;
+  return header instanceof Finding ? header : { ...table, header };
 }
 
 function createReadContext(
@@ -122,6 +115,7 @@ function createReadContext(
   const needsStockDetails = job.kind !== "edit" && !isOwnExport(header);
   return {
     header,
+    productIdIndex: productIdIndexOf(header),
     rowFormat: {
       currency,
       decimals,

@@ -2,7 +2,6 @@
 
 import { writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
-import type { JobKind } from "../findings/finding-codes.ts";
 import type { Job } from "../findings/job.ts";
 import type { FileRow } from "./file-rows.ts";
 import type { ItemFile, ItemFileOptions } from "./item-file.ts";
@@ -16,16 +15,9 @@ export interface FileSummary {
   readonly warnings: readonly string[];
 }
 
-const kindsWithoutJob: Partial<Record<JobKind, Job["kind"]>> = {
-  receive: "receive-without-questions",
-  count: "edit-and-set-stock",
-};
-
-/** A job that the request only implies, or one that it names if there are `answers`. */
-export const testJob = (kind: JobKind = "edit", answers?: Record<string, string>): Job => ({
-  kind: answers === undefined ? (kindsWithoutJob[kind] ?? kind) : kind,
-  canAnswer: answers !== undefined,
-  answers: new Map(Object.entries(answers ?? {})),
+export const testJob = (kind: Job["kind"] = "edit", answers: Record<string, string> = {}): Job => ({
+  kind,
+  answers: new Map(Object.entries(answers)),
 });
 
 export async function collectRows(file: ItemFile): Promise<FileRow[]> {
@@ -67,7 +59,7 @@ export async function summarizeFile(
 ): Promise<FileSummary> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, job: testJob(), ...options });
-  if (opened instanceof Finding) return { rows: formatRow(opened), warnings: [] };
+  if (Array.isArray(opened)) return { rows: opened.flatMap(formatRow), warnings: [] };
   const rows = (await collectRows(opened)).flatMap(formatRow);
   const notes = opened.rowWarnings
     .warnings()

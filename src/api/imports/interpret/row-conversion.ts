@@ -11,7 +11,6 @@
 import { isReceiveOrCount, type Job } from "../findings/job.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
-import { YesNoColumnDetector } from "./columns/yes-no-columns.ts";
 import { pickCells } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { GenericTablePrescan } from "./generic-prescan.ts";
@@ -26,8 +25,6 @@ export interface RowConversion {
   readonly groupsRowsIntoProducts: boolean;
   /** Tells which of the shop's items the file lists. Undefined if the table is converted row by row. */
   readonly sources: FileSources | undefined;
-  /** The detector of columns with yes and no. It has already seen all rows. */
-  readonly yesNoColumns: YesNoColumnDetector;
   /** The columns that have been read so far. A format may look at a column only for some rows. */
   columnIndexesRead(): ReadonlySet<number>;
 }
@@ -45,22 +42,16 @@ export async function prepareRowConversion(
   header: TableHeader,
   { job, userColumnMapping, addsUpRows }: ConversionOptions,
 ): Promise<RowConversion> {
-  // A *prescan* is one pass over the table, which shows every row to each of the `scanners`.
-  const prescan = async (...scanners: readonly Pick<ShopRowConverter, "prescan">[]): Promise<void> => {
-    for await (const { cells } of records()) {
-      const cellsByField = pickCells(cells, header).cells;
-      for (const scanner of scanners) scanner.prescan(cells, cellsByField);
-    }
+  const prescan = async (scanner: Pick<ShopRowConverter, "prescan">): Promise<void> => {
+    for await (const { cells } of records()) scanner.prescan(cells, pickCells(cells, header).cells);
   };
   const isShopExport = header.shop !== undefined;
-  const yesNoColumns = new YesNoColumnDetector(header.headings, header.restrictions, {
-    isWrittenByProgram: isShopExport,
-  });
   const layout = detectTableLayout(header);
   const isGenericTable = !isShopExport && !isOwnExport(header);
   // The indexes of the columns that count as read, whichever converter is chosen.
   const alwaysRead = [
     ...header.columns.values(),
+    ...(header.mapping.byField.get("bin") ?? []),
     ...(isGenericTable ? layout.variantColumnIndexes : []),
     ...header.perLocationColumns.map(({ columnIndex }) => columnIndex),
     // A *restriction* is a column that limits an item's sale, such as `Published`. Only a restriction with a `read`
@@ -71,7 +62,7 @@ export async function prepareRowConversion(
   let { shop } = header;
   if (shop === undefined) {
     const firstPass = new GenericTablePrescan(header, layout);
-    await prescan(firstPass, yesNoColumns);
+    await prescan(firstPass);
     if (addsUpRows || !firstPass.impliesVariants()) {
       const generic = new GenericRowConverter(header, layout, firstPass, isReceiveOrCount(job));
       const columnIndexesRead = () => new Set(alwaysRead);
@@ -79,7 +70,6 @@ export async function prepareRowConversion(
         converter: generic,
         groupsRowsIntoProducts: false,
         sources: undefined,
-        yesNoColumns,
         columnIndexesRead,
       };
     }
@@ -87,9 +77,7 @@ export async function prepareRowConversion(
     shop = layout.madeUpShop;
   }
   const converter = new ShopRowConverter(header, shop, userColumnMapping);
-  // If no shop exported the table, `yesNoColumns` has already seen the rows in the prescan above.
-  if (isShopExport) await prescan(converter, yesNoColumns);
-  else await prescan(converter);
+  await prescan(converter);
   // A further pass fills `converter.sources`. It can identify each row's item only after the prescan has ended.
   for await (const { cells } of records()) converter.addSource(cells, pickCells(cells, header).cells);
   const columnIndexesRead = () => new Set([...alwaysRead, ...converter.columnIndexesRead]);
@@ -97,7 +85,6 @@ export async function prepareRowConversion(
     converter,
     groupsRowsIntoProducts: true,
     sources: converter.sources,
-    yesNoColumns,
     columnIndexesRead,
   };
 }

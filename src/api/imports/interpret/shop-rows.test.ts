@@ -179,7 +179,7 @@ const shopFileCases: Readonly<Record<string, ShopFileCase>> = {
   "PrestaShop's list, when the price is named": {
     format: "prestashop",
     file: prestaShopList,
-    options: { userColumnMapping: new Map([["price", "Price (tax incl.)"]]) },
+    options: { userColumnMapping: new Map([["price", ["Price (tax incl.)"]]]) },
     rows: ["Mug [M] 1200 4 in Home"],
   },
   Vendure: {
@@ -208,7 +208,7 @@ for (const [name, { format, file, options, rows, warnings = [] }] of Object.entr
 
 test("a PrestaShop file with prices both with and without tax gives an error that asks the user to choose one", async () => {
   const { rows } = await summarizeFile(prestaShopList.join("\n"));
-  assert.match(rows.join(), /^1: Both "Price \(tax excl.\)" .* --column price="Price \(tax incl.\)"/);
+  assert.match(rows.join(), /--column price="Price \(tax excl.\)".* --column price="Price \(tax incl.\)"/);
 });
 
 test("a file is read as a generic table if it only resembles a shop platform's export, or if the user picks another name column", async () => {
@@ -218,7 +218,7 @@ test("a file is read as a generic table if it only resembles a shop platform's e
   assert.deepEqual(drill.rows, ["Drill [D] 900"]);
   const tees = "Handle,Title,Option1 Value,Variant SKU\nt,Tee,S,T-S\nt,,M,T-M\n";
   const namedBy = (heading: string) =>
-    summarizeFile(tees, { userColumnMapping: new Map([["name", heading]]) });
+    summarizeFile(tees, { userColumnMapping: new Map([["name", [heading]]]) });
   assert.deepEqual((await namedBy("Variant SKU")).rows, ['T-S "Tee"', "T-M"]);
   assert.equal((await namedBy("title")).format, "shopify-products");
 });

@@ -12,13 +12,7 @@ import { type Finding, finding } from "../findings/finding.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 import { textCharactersMax } from "./columns/row-texts.ts";
-import {
-  isBinOrSiteHeading,
-  isCodeHeading,
-  isSingleUnit,
-  isUnitHeading,
-  saysPacks,
-} from "./columns/stock-headings.ts";
+import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings.ts";
 import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
@@ -57,19 +51,18 @@ export function createStockDetailsReader(
   header: TableHeader,
   { currency, location }: { readonly currency: string; readonly location?: string | undefined },
 ): StockDetailsReader {
-  const { headings, columns } = header;
+  const { readableHeadings: headings, columns } = header;
   const meaningOf = createHeadingRecognizer(currency);
   const locationAndQuantityIndexes = [columns.get("location"), ...quantityColumnIndexes(header)];
   const findColumns = (test: (heading: string) => boolean): number[] =>
     headings
       .flatMap((heading, i) => (!locationAndQuantityIndexes.includes(i) && test(heading) ? i : []))
       .slice(0, columnsMax);
-  const binIndexes = findColumns(isBinOrSiteHeading);
+  const binIndexes = (header.mapping.byField.get("bin") ?? []).slice(0, columnsMax);
   // An export of Bazaar or a shop platform states the stock in the units in which it is sold, whatever they are.
-  const unitOfMeasureIndexes = isExport(header) ? [] : findColumns(isUnitHeading);
+  const unitOfMeasureIndexes = isExport(header) ? [] : (header.mapping.byField.get("unit") ?? []);
   const otherLabelIndexes = findColumns(
-    (heading) =>
-      ["sku", "name", "description"].includes(meaningOf(heading)?.field ?? "") || isCodeHeading(heading),
+    (heading) => ["sku", "name", "description"].includes(meaningOf(heading) ?? "") || isCodeHeading(heading),
   );
   const labelIndexes = [
     ...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], otherLabelIndexes].flat()),

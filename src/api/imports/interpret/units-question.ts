@@ -11,16 +11,15 @@
 
 import { foldName } from "../../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
-import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { addsToStock, baseKindOf, type Job, replacesStock } from "../findings/job.ts";
+import { readInteger } from "../cells/numbers.ts";
+import { type Finding, finding } from "../findings/finding.ts";
+import { addsToStock, type Job, replacesStock } from "../findings/job.ts";
 import { quoteList } from "../findings/quote-cell-text.ts";
 import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
-import { adviceIfImportWasWrong } from "../read/hidden-parts.ts";
-import { isUnitHeading, saysDelivered, saysPacks, saysUndelivered } from "./columns/stock-headings.ts";
-import { unitsIn } from "./quantity-candidates.ts";
+import { saysDelivered, saysPacks, saysUndelivered } from "./columns/stock-headings.ts";
 import { isItemRow, itemText } from "./stock-rows.ts";
-import { isExport, type TableHeader } from "./table-header.ts";
+import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 const adviceByDoubt = {
   packs: "If you sell the contents singly, write the single units in all such rows.",
@@ -30,12 +29,11 @@ const adviceByDoubt = {
 
 /**
  * Returns one question that names the first row with each kind of doubt, or `undefined` if there is no doubt.
- * `quantityIndexes` are the indexes of the quantity columns. The file's location column is used only if the market
+ * The file's location column is used only if the market
  * `hasLocations`.
  */
 export async function unitsQuestion(
   table: FoundTable<TableHeader>,
-  quantityIndexes: readonly number[],
   { job, hasLocations }: { readonly job: Job; readonly hasLocations?: boolean },
 ): Promise<Finding | undefined> {
   const { header } = table;
@@ -44,10 +42,9 @@ export async function unitsQuestion(
   // This pass must also see the hidden rows that the import leaves out.
   const { omittedLines: hiddenLines, ...headerWithAllRows } = header;
   const { headings, columns } = header;
+  const quantityIndexes = quantityColumnIndexes(header);
   const usedIndexes = new Set([...quantityIndexes, ...columns.values()]);
-  const unitOfMeasureIndexes = new Set(
-    headings.flatMap((one, i) => (isUnitHeading(one) && !quantityIndexes.includes(i) ? i : [])),
-  );
+  const unitOfMeasureIndexes = new Set(header.mapping.byField.get("unit"));
   // A delivery's status cells are checked, unless the quantity has a heading such as `Qty Received`. Those units have
   // arrived, and a status such as `backorder` is then about the rest of the order.
   const checksStatusCells =
@@ -63,7 +60,7 @@ export async function unitsQuestion(
     // A row with a single cell is the title of the rows below it.
     if (cells.filter(Boolean).length === 1) undeliveredTitle ??= cells.find(saysUndelivered);
     if (!isItemRow(cells, header) || !quantityIndexes.some((i) => cells[i])) continue;
-    const hasUnits = quantityIndexes.some((i) => unitsIn(cells[i] ?? "") !== 0);
+    const hasUnits = quantityIndexes.some((i) => readInteger(cells[i] ?? "") !== 0);
     if (replacesStock(job) && hiddenLines) {
       const locationIndex = hasLocations ? columns.get("location") : undefined;
       const location = locationIndex === undefined ? "" : (cells[locationIndex] ?? "");
@@ -88,6 +85,5 @@ export async function unitsQuestion(
     .at(header.line)
     .with({
       choices: [{ answer: "units=confirm", label: "Yes, read them as they are" }],
-      warningIfNotAsked: phrase`${Object.values(doubts).join(" ")} This import reads the quantities as they are. ${adviceIfImportWasWrong[baseKindOf(job)]}`,
     });
 }

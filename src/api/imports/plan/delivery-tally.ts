@@ -9,7 +9,7 @@ import type { AddedDelivery, StockDelivery } from "../../../features/imports/del
 import { equalHash, HashSum, hash128 } from "../../../lib/hash128.ts";
 import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { Finding, finding } from "../findings/finding.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import {
@@ -18,7 +18,6 @@ import {
   optionsLabel,
   rowQuantities,
 } from "../interpret/columns/item-row.ts";
-import type { ItemFile } from "../interpret/item-file.ts";
 import type { PlannedChange } from "./change-writer.ts";
 import { noLinksChange } from "./link-comparison.ts";
 import { toStockChange } from "./stock-comparison.ts";
@@ -33,19 +32,6 @@ const nonZeroQuantities = (row: ItemFileRow) => rowQuantities(row).filter(({ qua
  */
 export const foldDeliveryName = (name: string): string =>
   name.normalize("NFKC").toLowerCase().trim().replace(/\s+/g, " ");
-
-/**
- * Whether a file lists the same units as an earlier delivery. A file's rows can be iterated only once, so the caller
- * cannot read them after this call.
- */
-export async function repeatsDelivery(file: ItemFile, earlier: AddedDelivery): Promise<boolean> {
-  const tally = new DeliveryTally(earlier.name, earlier);
-  for await (const row of file.rows) {
-    if (row instanceof Finding) return false;
-    if (!("isSkipped" in row)) tally.addListedRow(row);
-  }
-  return !tally.differsFromEarlier;
-}
 
 /**
  * A row is *listed* if it stands in the file, and its units are *received* if it also matches an item. Pass every row

@@ -3,35 +3,14 @@
  * would stay unchanged, or start at 0, against the user's expectation. finding-codes.ts says which stop the import.
  */
 
-import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
 import { type Job, replacesStock } from "../findings/job.ts";
-import { jobRemedy } from "../findings/remedies.ts";
-import { isDeliveredHeading } from "../interpret/columns/delivery-columns.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import type { PlanReport } from "./plan-report.ts";
-import { setStockParameter } from "./stock-comparison.ts";
-
-const deliveryAdvice = phrase`To add a delivery to the stock, use ${jobRemedy("receive")}.`;
 
 const hasQuantityColumn = (file: ItemFile): boolean =>
   file.columns.has("quantity") || file.perLocationColumns.length > 0;
-
-function describeYesNoColumn({ columns }: ItemFile): Phrase {
-  const heading = columns.get("quantity");
-  return phrase`The column ${{ heading }} has only 0 and 1, which may mean no and yes. If it counts units, use ${columnRemedy("quantity", heading)}; if not, ${columnRemedy("quantity", "")} leaves it out.`;
-}
-
-/** For a file that is to replace the stock: returns an error if its column of quantities is doubtful or not found. */
-export function quantityColumnProblem(file: ItemFile): Finding | undefined {
-  const ignored = file.ignoredColumns();
-  if (file.quantityMayBeYesNo) return finding.unclearHeading`${describeYesNoColumn(file)}`;
-  if (hasQuantityColumn(file) || ignored.length === 0) return undefined;
-  const deliveryHeadings = ignored.filter(isDeliveredHeading);
-  if (deliveryHeadings.length > 0)
-    return finding.unclearHeading`The units under ${{ delivered: deliveryHeadings }} were delivered, so they are not a count of the stock. ${deliveryAdvice}`;
-  return finding.missingColumn`Replacing the stock needs a quantity column, but none was recognised. These columns were ignored: ${{ ignored }}. ${deliveryAdvice} If a column counts all units in stock, and does not just say yes or no, name it with ${columnRemedy("quantity")}. Otherwise import without ${setStockParameter}.`;
-}
 
 /** What the planner has learnt from the rows of a file. */
 export interface RowSurvey {
@@ -46,8 +25,8 @@ export interface RowSurvey {
 }
 
 /**
- * Returns the *questions* about the whole file: the findings that ask the user how to read the file. The questions
- * `other-job` and `possible-invoice` ask whether the file is really a delivery or a count. To these two, the function
+ * Returns the *questions* about the whole file: the findings that ask the user how to read the file. The question
+ * `other-job` asks whether the file is really a delivery or a count. To that one, the function
  * adds a sentence about the selling prices that the import would change.
  *
  * `totals` counts the rows by outcome: added, changed, unchanged and so on. `decimals` is the number of decimal places
@@ -61,7 +40,7 @@ export function fileQuestions(
 ): Finding[] {
   return file.questions().flatMap((question) => {
     const { code, words, details } = question;
-    if (code !== "other-job" && code !== "possible-invoice") return question;
+    if (code !== "other-job") return question;
     // If no row matches an existing item, the file can be neither a delivery nor a count, so the question is dropped.
     if (totals.changed + totals.unchanged === 0) return [];
     const [first] = priceChanges;
@@ -82,7 +61,6 @@ export function* fileWarnings(
   problemCount: number,
 ): Iterable<Finding> {
   yield* file.warnings();
-  if (file.quantityMayBeYesNo) yield finding.stockMeaning`${describeYesNoColumn(file)}`;
   // This warning is given only if no row has an error, because a refused row may have had a quantity.
   if (replacesStock(job) && !survey.hasQuantities && problemCount === 0)
     yield finding.stockMeaning`No stock is replaced, because no row has a quantity.`;

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { decodeImportRows } from "../../../features/imports/import-rows.ts";
 import { itemId, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { Finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import { formatExportedCell } from "../interpret/columns/exported-item.ts";
 import { openItemFile } from "../interpret/open-item-file.ts";
@@ -28,7 +27,7 @@ const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 
 async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
-  assert.ok(!(file instanceof Finding));
+  assert.ok(!Array.isArray(file));
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax };
   const made = new ImportPlan(
     file,
@@ -85,7 +84,7 @@ test('an import reads `=""` as an empty cell, in every column', async () => {
   // A new item, an existing one, and two rows that only a filled cell could tell apart.
   for (const rows of ["New,1,_", "A,2,_", "Mug,1,7\nMug,2,_"])
     for (const heading of headings.split(",")) {
-      const text = `name,price,${heading}\n${rows}\n`;
+      const text = `name,price,${heading}\n${heading === "uses" ? rows.replace("7", "A=7") : rows}\n`;
       assert.deepEqual(
         await outcome(text.replace("_", '"="""""')),
         await outcome(text.replace("_", "")),

@@ -263,7 +263,9 @@ export class ImportPlan extends PlanReport {
     const { job, decimals, isCountSheet } = this.#context;
     // Bazaar's own count sheet has no column of bins, so its user needs no warning about them.
     const warnsAboutBins = tally instanceof CountTally && !isCountSheet;
-    const asksQuestions = hasComparedAll && !this.#isRepeatedDelivery;
+    // A file that differs from the earlier delivery may only lack the answers that were given then.
+    const mayLackAnswers = tally instanceof DeliveryTally && tally.differsFromEarlier;
+    const asksQuestions = hasComparedAll && (!this.#isRepeatedDelivery || mayLackAnswers);
     return [
       ...(warnsAboutBins ? [binsWarning] : []),
       ...(asksQuestions ? fileQuestions(file, survey, this.totals, decimals) : []),

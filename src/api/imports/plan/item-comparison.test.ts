@@ -41,7 +41,7 @@ function compareWithMarket(
 ): RowComparison {
   const columns = new Set(["name", "sku", "description"]);
   return findItemAndCompare(row, new CandidateItems([{ ...cheese, ...now }, bread]), {
-    job: testJob(setStock ? "count" : "edit"),
+    job: testJob(setStock ? "edit-and-set-stock" : "edit"),
     market,
     maxStock: 100,
     decimals: 2,

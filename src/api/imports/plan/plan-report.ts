@@ -10,8 +10,6 @@ export class PlanReport {
   readonly totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
   /** The rows that were skipped because they match no item. `count` counts them all, and `rows` has the first ones. */
   readonly skippedUnknown = { count: 0, rows: [] as Pick<ItemFileRow, "line" | "name" | "sku">[] };
-  /** The line numbers of rows that match no item, skipped or not. The caller searches those rows for known skus. */
-  readonly unmatchedLines = new Set<number>();
   readonly listedChanges: ListedChange[] = [];
   readonly preview = new ChangePreview();
 
@@ -19,10 +17,6 @@ export class PlanReport {
     if (this.listedChanges.length < importLimits.listLengthMax)
       this.listedChanges.push(toListedChange(line, difference));
     this.preview.add(line, difference);
-  }
-
-  addUnmatchedLine(line: number): void {
-    if (this.unmatchedLines.size < importLimits.rowsSearchedForSkus) this.unmatchedLines.add(line);
   }
 
   addSkippedUnknown({ line, name, sku }: ItemFileRow): void {

@@ -72,7 +72,6 @@ export function recordComparison(
 ): PlannedChange | undefined {
   const { file, tally, findings, report } = plan;
   const { line, unreadableCell } = row;
-  if (matchesNoItem(compared)) report.addUnmatchedLine(line);
 
   // A defect of the row itself is reported in place of the comparison.
   if (unreadableCell) {
@@ -98,12 +97,6 @@ export function recordComparison(
   else return recordDifference(plan, row, compared, source);
   return undefined;
 }
-
-/** Whether the row matches no item. Depending on the request, such a row was refused, skipped or added as new. */
-const matchesNoItem = (compared: RowComparison): boolean =>
-  compared instanceof Finding
-    ? compared.code === "unknown-item"
-    : ["skipped-unknown", "added"].includes(compared.kind);
 
 function skipUncountedRow(plan: PlanState, row: ItemFileRow, compared: RowComparison): void {
   // The tally gets this row too, so that it can refuse a count that covers only some of an item's shelves.

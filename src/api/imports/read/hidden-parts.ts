@@ -2,52 +2,23 @@
  * Builds the questions that an import asks if a workbook has hidden rows, hidden columns or a hidden sheet: the file's
  * author does not see them, so should they be read? A function named `…Question` returns undefined if nothing relevant
  * is hidden.
- *
- * A question has `choices` for the user. In a file of quantities, a choice's `units` is the total that it would import.
  */
 
-import { type Finding, finding, phrase } from "../findings/finding.ts";
-import type { Job } from "../findings/job.ts";
-import { jobRemedy } from "../findings/remedies.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import type { FoundTable } from "./found-table.ts";
 
-export const formatUnits = (units: number): string => `${units} ${units === 1 ? "unit" : "units"}`;
-
-/**
- * How to repair an import that read too much, for each kind of import: a delivery, a stock count, an edit of items, or
- * a tracking table. A delivery must not be received again, because that would add its units twice.
- */
-export const adviceIfImportWasWrong = {
-  receive: "If that is wrong and the units were added, correct the stock by the difference.",
-  count: phrase`If that is wrong, use ${jobRemedy("count")} with the right units of each changed item.`,
-  edit: "To leave them out, import a copy of the visible rows.",
-  track: "If their parcels have not left, undo them on the orders' pages.",
-} as const;
-
-/**
- * Asks about hidden rows below the headings. `sums` is given if the file has one column of quantities. `sums.units` is
- * the total of all rows, and `sums.hiddenUnits` is the part of that total in hidden rows.
- */
-export function hiddenRowsQuestion(
-  _job: Job,
-  { sheet, header }: FoundTable,
-  sums?: { readonly units: number; readonly hiddenUnits?: number },
-): Finding | undefined {
+export function hiddenRowsQuestion({ sheet, header }: FoundTable): Finding | undefined {
   const line = [...(sheet?.hiddenLines ?? [])].find((one) => one > header.line);
   if (line === undefined) return undefined;
-  const hiddenUnits = sums?.hiddenUnits ?? 0;
-  const whatIsHidden = sums ? `${formatUnits(hiddenUnits)} in hidden rows` : "hidden rows";
-  const question = finding.hiddenRows`The sheet has ${whatIsHidden}, perhaps because of a filter. Should those rows be read?`;
-  return question.at(line).with({
-    choices: [
-      {
-        answer: "hidden=skip",
-        label: "Only the visible rows",
-        ...(sums && { units: sums.units - hiddenUnits }),
-      },
-      { answer: "hidden=read", label: "The hidden rows too", ...(sums && { units: sums.units }) },
-    ],
-  });
+  return finding.hiddenRows`The sheet has hidden rows, perhaps because of a filter. Should those rows be read?`.with(
+    {
+      line,
+      choices: [
+        { answer: "hidden=skip", label: "Only the visible rows" },
+        { answer: "hidden=read", label: "The hidden rows too" },
+      ],
+    },
+  );
 }
 
 /** Asks only about those hidden columns that the import would read. */

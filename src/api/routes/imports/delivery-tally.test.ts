@@ -33,10 +33,7 @@ test("the advice for a column of received units leads to a delivery, and never t
     problems: [{ remedies: [{ parameter: "job", value: "receive" }] }],
   });
   assert.match(await importErrorMessage(world, twelveMugs), /suggests a delivery.* `bazaar receive`/);
-  assert.match(
-    await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery),
-    /bazaar receive.*all units in stock/,
-  );
+  assert.match(await importErrorMessage(world, "SKU,In\nMUG-1,12", setStockQuery), /"In", has integers/);
   assert.match(
     await importErrorMessage(world, twelveMugs, "?setStock=true&column=quantity=2"),
     /suggests a delivery/,

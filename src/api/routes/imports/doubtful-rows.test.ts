@@ -58,14 +58,6 @@ test("an error value in any column that is read refuses the file, but a text lik
 test("two columns with one meaning are accepted only if they agree in every row", async (t) => {
   const world = await startWorldForTest(t);
   const file = `name,price,qty,stock\n${Array.from({ length: 500 }, (_, i) => `Item ${i},1,2,2\n`).join("")}`;
-  assert.match(await importErrorMessage(world, `${file}Last,1,2,3`), /Line 502: Both "qty"/);
+  assert.match(await importErrorMessage(world, `${file}Last,1,2,3`), /"qty", is one of several/);
   assert.equal((await importSuccessfully(world, file)).added, 500);
-});
-
-test("an unread column of 1 and '-1 gets a warning", async (t) => {
-  const file = "name,price,Megjelenik\nA,1,1\nB,2,'-1";
-  assert.match(
-    await importWarnings(await startWorldForTest(t), file),
-    /yes\/no columns were not read: "Megjelenik"/,
-  );
 });

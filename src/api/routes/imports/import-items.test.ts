@@ -101,9 +101,9 @@ const importWarnings = async (file: string, query = ""): Promise<string> =>
     .map(({ line, warning }) => `${line ?? "file"}: ${warning}`)
     .join("\n");
 
-test('by default, an import takes price and quantity from "Regular price" and "Stock On Hand", not from columns with similar headings', async () => {
+test("an import takes price and quantity from the columns that the user names", async () => {
   const file = "SKU,Name,Sale price,Regular price,In stock?,Stock On Hand\nC-1,Cap,16,18,1,40\n";
-  const { reply } = await postImport(file);
+  const { reply } = await postImport(file, "?column=price=Regular+price&column=quantity=6&column=ignore=5");
   assert.deepEqual(reply.columns, {
     name: "Name",
     sku: "SKU",
@@ -111,7 +111,7 @@ test('by default, an import takes price and quantity from "Regular price" and "S
     quantity: "Stock On Hand",
   });
   assert.deepEqual([reply.warnings, await readStockPriceAndSku("Cap")], [[], [40, 1_800, "C-1"]]);
-  await postImport(file.replace("C-1", "other"), "?column=price=Sale+price&column=sku%3D");
+  await postImport(file.replace("C-1", "other"), "?column=price=Sale+price&column=sku%3D&column=quantity=");
   assert.deepEqual(await readStockPriceAndSku("Cap"), [40, 1_600, "C-1"]);
   assert.deepEqual(statusAndReason((await postImport(file, "?column=cost=SKU")).answer), [400, "malformed"]);
   assert.match(
@@ -120,24 +120,11 @@ test('by default, an import takes price and quantity from "Regular price" and "S
   );
 });
 
-test("an import warns if two headings could both be the quantity column", async () => {
-  assert.match(
-    await importWarnings("Name,Price,Units,Stock On Hand\nTea,3,12,40\n", "?dryRun=true"),
-    /^file: "Units" was read\. Both "Units" .* "Stock On Hand" .* --column quantity="Stock On Hand"/,
-  );
-});
-
 test('with `setStock`, stock is replaced only from a column that clearly holds unit counts, not from a 0/1 "In stock" column', async () => {
   await postImport("name,sku,price,quantity\nMug,M-1,5,40\n");
   const setStock = "?setStock=true";
-  for (const heading of ["In stock?", "Shelf"])
-    assert.match(
-      await importErrorMessage(`SKU,${heading}\nM-1,1\n`, setStock),
-      /ignored: "(In|Sh).* --column quantity=/,
-    );
-  const doubt = /"In stock" has only 0 and 1, .* --column quantity="In stock"/;
-  assert.match(await importErrorMessage("SKU,In stock\nM-1,1\n", setStock), doubt);
-  assert.match(await importWarnings("SKU,In stock\nM-1,1\n"), doubt);
+  for (const heading of ["In stock?", "In stock"])
+    assert.match(await importErrorMessage(`SKU,${heading}\nM-1,1\n`, setStock), /has cells that do not fit/);
   for (const file of ["sku,price\nM-1,5\n", "sku,quantity\nM-1,\n"])
     assert.equal(
       await importWarnings(file, setStock),
@@ -181,7 +168,7 @@ test("an import refuses a row whose `Product ID` belongs to an item with a diffe
 
 test("an import with an empty body, no recognised columns or invalid parameters is refused", async () => {
   assert.match((await postImport("")).answer.body.error?.message ?? "", /body is empty/);
-  assert.match((await postImport("a,b\n1,2\n")).answer.body.error?.message ?? "", /No row has column names/);
+  assert.match((await postImport("a,b\n1,2\n")).answer.body.error?.message ?? "", /No column is known/);
   assert.equal((await postImport("name\nA\n", "?dryrun=true")).answer.status, 400);
   assert.equal((await postImport("name\nA\n", "?decimal=dot")).answer.status, 400);
   const foreign = { origin: "http://elsewhere.example", "content-type": "text/plain" };

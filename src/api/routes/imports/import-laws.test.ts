@@ -56,17 +56,17 @@ const codes = (found: readonly Shown[]): string[] => found.map(({ code }) => cod
 test("a column with the market's skus is offered, whatever its heading says", async (t) => {
   const { follow } = await openShop(t);
   assert.deepEqual(
-    await follow("Acme Part #,Description,Qty\nTEA,Assam,2", receive, "sku-column", "sku=Acme Part #"),
+    await follow("Acme Part #,Description,Qty\nTEA,Assam,2", receive, "which-columns", "sku=Acme Part #"),
     [10, 10, 12],
   );
-  assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "no-item-column", "sku=Acme"), [3, 10, 12]);
+  assert.deepEqual(await follow("Acme,Qty\nSH-S,3", "job=count", "which-columns", "sku=Acme"), [3, 10, 12]);
 });
 
 test("skus are found after many unknown rows", async (t) => {
   const { dryRun } = await openShop(t);
   const unknown = Array.from({ length: 300 }, (_, i) => `X-${i},Other ${i},1\n`).join("");
   const file = `Acme Part #,Description,Qty\n${unknown}TEA,Assam,2`;
-  assert.deepEqual(codes((await dryRun(file, `${receive}`)).problems), ["sku-column"]);
+  assert.deepEqual(codes((await dryRun(file, `${receive}`)).problems), ["which-columns"]);
 });
 
 test("an edit in which the options decide changes that variant's price, and no name or sku", async (t) => {
@@ -99,7 +99,7 @@ test("a count that was typed under an export's `on hand read-only` can be read",
   const { follow } = await openShop(t);
   const file = "sku,quantity,committed read-only,on hand read-only\nTEA,10,0,9";
   assert.deepEqual(
-    await follow(file, "job=count", "edited-on-hand", "quantity=on hand read-only"),
+    await follow(file, "job=count", "which-columns", "quantity=on hand read-only"),
     [10, 10, 9],
   );
 });
@@ -130,19 +130,11 @@ test("a sku that a workbook shows with a prefix names its item", async (t) => {
   assert.partialDeepStrictEqual(preview, [{ name: "Jar", before: 1, after: 3 }]);
 });
 
-test("a choice in Shopify's inventory says which units it applies, and the handle is no choice", async (t) => {
+test("Shopify's inventory is counted without a question", async (t) => {
   const { dryRun } = await openShop(t);
   const file =
     "Handle,Title,SKU,Location,Incoming,Committed,Available,On hand\n1097,Tea,TEA,default,0,0,10,6";
-  const [question] = (await dryRun(file, "job=count")).problems;
-  assert.deepEqual(
-    question?.remedies.map(({ label, units }) => [label, units]),
-    [
-      ["On hand, less Shopify's committed and unavailable units", 6],
-      ["Incoming", 0],
-    ],
-  );
-  const { preview, warnings } = await dryRun(file, `job=count&answer=${question?.remedies[0]?.value}`);
+  const { preview, warnings } = await dryRun(file, "job=count");
   assert.partialDeepStrictEqual(preview, [{ before: 10, after: 6 }]);
   assert.ok(warnings.some(({ text }) => text.includes('"Available" is ignored')));
 });
@@ -150,14 +142,8 @@ test("a choice in Shopify's inventory says which units it applies, and the handl
 test("an invoice whose heading names the currency is a question in an edit", async (t) => {
   const { dryRun } = await openShop(t);
   const file = "SKU,Quantity,Unit Price,Extended Price USD\nTEA,3,4.10,12.30";
-  assert.deepEqual(codes((await dryRun(file, "job=edit")).problems), ["possible-invoice"]);
+  assert.deepEqual(codes((await dryRun(file, "job=edit")).problems), ["other-job"]);
   assert.deepEqual((await dryRun(file, "job=edit&answer=job=edit")).problems, []);
-});
-
-test("a delivery warns that a column of backordered units is not deducted", async (t) => {
-  const { dryRun } = await openShop(t);
-  const { warnings } = await dryRun("SKU,Quantity,Backorder\nTEA,5,2", `${receive}&answer=quantity=Quantity`);
-  assert.match(warnings[0]?.text ?? "", /"Backorder" has a total of 2, which is not deducted/);
 });
 
 test("a count sheet comes back without a question or warning", async (t) => {

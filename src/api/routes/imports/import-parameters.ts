@@ -9,17 +9,18 @@ import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reade
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 import type { Answers, Job } from "../../imports/findings/job.ts";
 import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";
-import { withOnlyDeliveryColumns } from "../../imports/interpret/columns/delivery-columns.ts";
 import {
   columnOptionName,
-  parseUserColumnMapping,
+  itemColumnFields,
+  stockFields,
 } from "../../imports/interpret/columns/user-column-mapping.ts";
+import { type FieldList, parseColumnAnswers } from "../../imports/map/column-answers.ts";
 
 /** The parameters about questions, which the import of parcels has too. */
 export const questionParameters = {
   ask: parameter("Has no effect. Bazaar always asks if a file leaves a doubt.", queryBoolean),
   answer: repeatedParameter(
-    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `quantity=Ship Qty`. You can repeat this parameter.",
+    "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `hidden=skip`. You can repeat this parameter.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) =>
       parseAnswers(values as string[]),
     ),
@@ -32,7 +33,7 @@ function parseAnswers(given: readonly string[]): Answers | Invalid {
     const [, id = "", value] = /^([a-z][a-z\d-]*)=(.+)$/s.exec(answer) ?? [];
     if (value === undefined)
       return invalid(
-        `must be one of a question's choices, such as "quantity=Ship Qty"; got ${quoteCellText(answer)}`,
+        `must be one of a question's choices, such as "hidden=skip"; got ${quoteCellText(answer)}`,
       );
     if ((answers.get(id) ?? value) !== value)
       return invalid(`has two values for "${id}", and needs only one`);
@@ -40,6 +41,20 @@ function parseAnswers(given: readonly string[]): Answers | Invalid {
   }
   return answers;
 }
+
+/** `name` and `heading` make the example in the parameter's description. */
+export const columnParameter = <Field extends string>(
+  fields: FieldList<Field>,
+  name: Field,
+  heading: string,
+) =>
+  repeatedParameter(
+    `Says what a column of the file is, by its heading or its number. \`${name}=${heading}\` reads the ${name} from that column, and \`${name}=4\` from the fourth. \`${name}=\` says that no column has it, and \`ignore=4\` that the fourth is not read. Repeat this parameter for each column.`,
+    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
+      const answers = parseColumnAnswers(values as string[], fields);
+      return typeof answers === "string" ? new Invalid(() => answers) : answers;
+    }),
+  );
 
 const textList = field({ type: "array", items: { type: "string" } }, (values) => values as string[]);
 
@@ -73,13 +88,7 @@ export const importOptions = {
     "Whether the file writes `12,50` or `12.50`. Send this if Bazaar cannot tell from the file.",
     oneOfWords("comma", "point"),
   ),
-  column: repeatedParameter(
-    "Says which column of the file has the name, sku, price, quantity and so on. For example, `price=Regular price` reads prices from the column headed `Regular price`, and `price=` says that the file has no such column. Repeat this parameter for each column.",
-    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
-      const columns = parseUserColumnMapping(values as string[]);
-      return typeof columns === "string" ? new Invalid(() => columns) : columns;
-    }),
-  ),
+  column: columnParameter(itemColumnFields, "price", "Regular price"),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
     "If a file lists your items at a location where they were not stocked before, Bazaar may ask whether that is an existing location under another name. Send the location's name here to confirm that it is a different place. A count (`job=count`) cannot add locations, so in a count the location must exist already.",
@@ -115,14 +124,11 @@ export function jobProblem(options: ImportOptions): string | undefined {
   if (job !== "receive" && delivery !== undefined)
     return `delivery cannot be combined with job=${job}: to add the units to the stock, use job=receive`;
   if ((job !== "receive" && job !== "count") || column === undefined) return undefined;
-  // `column` maps item fields to the headings that the user has chosen. Deliveries and counts read only a few fields.
-  // `stockColumns` is a copy of `column` with an empty heading for every other field. So if the two maps differ in a
-  // field, the user has chosen a column that would not be read.
-  const stockColumns = withOnlyDeliveryColumns(column);
-  const unreadChoice = [...column].find(([name, heading]) => stockColumns.get(name) !== heading);
-  if (unreadChoice === undefined) return undefined;
-  const [unreadField] = unreadChoice;
-  const fieldName = columnOptionName(unreadField);
+  const [unread] = [...column].flatMap(([name, columns]) =>
+    name === "ignore" || stockFields.includes(name) || columns.length === 0 ? [] : name,
+  );
+  if (unread === undefined) return undefined;
+  const fieldName = columnOptionName(unread);
   return `column names the ${fieldName}, but a delivery or count changes only stock: leave it out`;
 }
 

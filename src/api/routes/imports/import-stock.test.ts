@@ -131,10 +131,7 @@ test('the "covers bundles" column of an import turns on `coversBundles`, and imp
 test("imported units go to the location named in their row, or else to the one in the `location` parameter", async (t) => {
   const world = await startWorldForTest(t);
   const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
-  assert.match(
-    (await importSuccessfully(world, file, "?dryRun=true")).warnings[0]?.warning ?? "",
-    /has no locations/,
-  );
+  assert.match(await importErrorMessage(world, file), /"location", may name locations/);
   assert.match(await importErrorMessage(world, file, "?location=south"), /no location "south"/);
   await world.post("/locations", { name: "south" });
   assert.match(

@@ -17,20 +17,16 @@ import { type AddedDelivery, deliveriesTable } from "../../../features/imports/d
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { Finding, finding, phrase } from "../../imports/findings/finding.ts";
-import { stopsImport } from "../../imports/findings/finding-codes.ts";
-import { isReceiveOrCount, type Job, unanswered } from "../../imports/findings/job.ts";
+import { type Finding, phrase } from "../../imports/findings/finding.ts";
+import { isReceiveOrCount, type Job } from "../../imports/findings/job.ts";
 import { importLimits } from "../../imports/findings/limits.ts";
-import { type ItemFile, type ItemFileOptions, withQuestions } from "../../imports/interpret/item-file.ts";
-import { findItemTable, openItemFile } from "../../imports/interpret/open-item-file.ts";
-import { openStockFile, type StockFile } from "../../imports/interpret/stock-file.ts";
+import type { ItemFile, ItemFileOptions } from "../../imports/interpret/item-file.ts";
+import { openItemFile } from "../../imports/interpret/open-item-file.ts";
 import type { NameCorrections } from "../../imports/match/corrected-names.ts";
 import { ImportLocations, renamingAdvice } from "../../imports/match/import-locations.ts";
 import { createMarketLookup } from "../../imports/match/market-lookup.ts";
-import { skuColumnQuestion } from "../../imports/match/sku-column.ts";
 import { CountTally } from "../../imports/plan/count-tally.ts";
-import { DeliveryTally, foldDeliveryName, repeatsDelivery } from "../../imports/plan/delivery-tally.ts";
-import { quantityColumnProblem } from "../../imports/plan/file-findings.ts";
+import { DeliveryTally, foldDeliveryName } from "../../imports/plan/delivery-tally.ts";
 import { ImportPlan, type PlanOptions } from "../../imports/plan/import-plan.ts";
 import { type ImportOptions, jobOf } from "./import-parameters.ts";
 
@@ -59,7 +55,8 @@ export async function planImport(
 
   // 1. Check what the request says about locations.
   const mayAddLocations = !isReceiveOrCount(job);
-  const locations = new ImportLocations(await tables.locations(), mayAddLocations);
+  const marketLocations = await tables.locations();
+  const locations = new ImportLocations(marketLocations, mayAddLocations);
   const locationProblem = recordLocationAnswers(locations, options);
   if (locationProblem !== undefined) return [locationProblem];
 
@@ -70,20 +67,16 @@ export async function planImport(
     currency,
     decimals,
     userColumnMapping: options.column ?? new Map(),
+    locationNames: marketLocations.map(({ name }) => name),
+    itemsWithSkus: (skus) => lookup.items({ ids: [], names: [], skus }),
     ...(options.decimal && { decimalMark: options.decimal === "comma" ? "," : "." }),
     correctedNames: new Map(corrections.flatMap(({ names }) => [...names])),
     // Whether the market has, or will have, other locations than `default`.
     hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
   };
   const earlierDelivery = deliveryName === undefined ? undefined : await readDelivery(tables, deliveryName);
-  const file = await openFile(bytes, fileOptions, earlierDelivery);
+  const file = await openItemFile(bytes, fileOptions);
   if (Array.isArray(file)) return file;
-  if (file instanceof Finding) return [await withSkuColumnOffer(file, bytes, fileOptions, lookup)];
-  // A request with `setStock` and no `job` replaces the stock, so its file needs a column of quantities.
-  if (job.kind === "edit-and-set-stock") {
-    const countProblem = quantityColumnProblem(file);
-    if (countProblem !== undefined) return [countProblem];
-  }
 
   // 3. Match the rows to the market's items, and work out the changes. A *tally* adds up the rows of each item.
   const { delivery, tally } = createTally(file, job, options, earlierDelivery);
@@ -110,9 +103,6 @@ export async function planImport(
   if (plan.corrections && corrections.length < importLimits.repeatedComparisons)
     return planImport(context, bytes, options, [...corrections, plan.corrections]);
 
-  // 5. Rows that match no item may have their skus in another column. Ask about it, unless the user has answered.
-  const [skuQuestion] = unanswered(job, [await skuColumnQuestion(file.table, plan.unmatchedLines, lookup)]);
-  if (skuQuestion !== undefined) plan.findings.addSkuColumnQuestion(skuQuestion);
   return { file, plan, locations, delivery };
 }
 
@@ -132,66 +122,6 @@ function recordLocationAnswers(locations: ImportLocations, options: ImportOption
   const hasChosenDefault = location !== undefined && locations.find(location)?.name === defaultLocation;
   if (hasChosenDefault) locations.recordAnswers([defaultLocation]);
   return undefined;
-}
-
-/** Opens the file. An array in the result has the questions and refusals that the user must deal with first. */
-async function openFile(
-  bytes: Uint8Array,
-  options: ItemFileOptions,
-  earlier: AddedDelivery | undefined,
-): Promise<ItemFile | Finding | Finding[]> {
-  if (!isReceiveOrCount(options.job)) return await openItemFile(bytes, options);
-  // A stock job's file may have several *readings*, for example one with `Ordered` and one with `Shipped` as the
-  // quantity. The `questions` let the user pick a reading.
-  const opened = await openStockFile(bytes, options);
-  if (opened instanceof Finding) return opened;
-  const { questions, readings } = opened;
-  const blockingQuestions = questions.filter(({ code }) => stopsImport(code));
-  const [openDefaultReading] = readings;
-  if (openDefaultReading === undefined) return blockingQuestions;
-  if (earlier === undefined && blockingQuestions.length > 0) return blockingQuestions;
-  // If the market already has a delivery with this name, no stock will be added, so no question is asked. It only
-  // matters whether some reading repeats that delivery. If none does, the default reading leads to the error that the
-  // name is taken.
-  const repetition = earlier && readings.length > 1 ? await findRepetition(readings, earlier) : undefined;
-  if (repetition !== undefined) return repetition;
-  const file = await openDefaultReading();
-  return file instanceof Finding ? file : withQuestions(file, questions);
-}
-
-/** Opens the first reading that gives the same goods as the `earlier` delivery, if there is such a reading. */
-async function findRepetition(
-  readings: StockFile["readings"],
-  earlier: AddedDelivery,
-): Promise<ItemFile | Finding | undefined> {
-  for (const openReading of readings) {
-    const trial = await openReading();
-    if (trial instanceof Finding || !(await repeatsDelivery(trial, earlier))) continue;
-    // An opened file yields its rows only once, and `repeatsDelivery` has read them. So open the file again.
-    const file = await openReading();
-    if (file instanceof Finding) return file;
-    const heading = file.columns.get("quantity") ?? file.perLocationColumns[0]?.heading;
-    const warning = finding.stockMeaning`The file can be read in several ways, and repeats the delivery with the units under ${{ heading }}. If it corrects that delivery instead, change the stock by the difference.`;
-    return { ...file, warnings: () => [warning, ...file.warnings()] };
-  }
-  return undefined;
-}
-
-/**
- * Extends the `problem` that no column has the items' names or skus. If some column's cells are skus of the market, the
- * result offers that column to the user. Any other problem is returned unchanged.
- */
-async function withSkuColumnOffer(
-  problem: Finding,
-  bytes: Uint8Array,
-  options: ItemFileOptions,
-  lookup: ReturnType<typeof createMarketLookup>,
-): Promise<Finding> {
-  if (problem.code !== "no-item-column") return problem;
-  const table = await findItemTable(bytes, options);
-  if (table instanceof Finding) return problem;
-  const offer = await skuColumnQuestion(table, undefined, lookup);
-  return offer ? finding.noItemColumn`${problem.words} ${offer.words}`.with(problem.details) : problem;
 }
 
 /** Returns the tally of a delivery or of a `job=count`. Other imports have none. */

@@ -18,24 +18,6 @@ test("an import warns when it adds a free item, or makes a retired or hidden ite
   assert.match(await importWarnings(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 
-test("an import warns about an ignored column of yes/no values, whatever its heading", async (t) => {
-  const world = await startWorldForTest(t);
-  const warnings = (heading: string, on: string, off: string) =>
-    importWarnings(world, `name,price,quantity,${heading}\nA,1,5,${on}\nB,1,5,${off}`, "?dryRun=true");
-  for (const [heading, on, off] of [
-    ["sale_ok", "True", "False"],
-    ["Actief", "ja", "nee"],
-    ["Активен", "да", "нет"],
-    ["Myynnissä", "1", "0"],
-    ["Uitverkocht", "", "x"],
-  ] as const)
-    assert.match(await warnings(heading, on, off), new RegExp(`were not read: "${heading}"`));
-  assert.equal(await warnings("Weight", "1", "2"), "");
-  const shop =
-    "ID,Type,Name,Regular price,Stock,Published,Is featured?,Width,Actief\n1,simple,A,5,1,1,1,0,1\n2,simple,B,5,0,0,0,0,0";
-  assert.match(await importWarnings(world, shop, "?dryRun=true"), /were not read: "Actief"\./);
-});
-
 test("if a spreadsheet turned the sku 12E3 into 12000, the import warns and the item keeps its sku", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");

@@ -34,10 +34,11 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
+import { parcelFields } from "../../imports/interpret/parcels/parcel-columns.ts";
 import { parcelRowsMax } from "../../imports/interpret/parcels/parcel-file.ts";
 import { notImportedProblem } from "../../imports/submit/import-submission.ts";
 import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
-import { questionParameters } from "../imports/import-parameters.ts";
+import { columnParameter, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
@@ -234,6 +235,7 @@ export const api = featureApi({
           "If true, Bazaar checks the table against the orders, and records nothing. This does not check that each location has the units.",
           queryBoolean,
         ),
+        column: columnParameter(parcelFields, "tracking", "Consignment Number"),
         ...questionParameters,
       },
       unreadBody: tableBody("order,tracking\n0,DHL 0034\n"),

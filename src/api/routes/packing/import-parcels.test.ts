@@ -50,8 +50,8 @@ test("a table of parcels with an error value, shifted cells or rival columns is 
     ["order,tracking\n3,DHL 1,234", /more cells/],
     ["order,tracking\n3.000,A1", /not an order number/],
     ["order,tracking\n1.2E+05,A1", /not an order number/],
-    ["Order number,order,tracking\n1,2,A1", /Both "Order number" \(column 1\) and "order" \(column 2\)/],
-    ["order,tracking,tracking\n1,A1,B1", /may be the tracking/],
+    ["Order number,order,tracking\n1,2,A1", /"Order number", is one of several.*"order", is one/],
+    ["order,tracking,tracking\n1,A1,B1", /--column tracking=2.*--column tracking=3/],
   ] as const)
     assert.match(await error(file), expected);
   assert.deepEqual(await parcels(), ["", "", "", ""]);
@@ -80,7 +80,7 @@ test("a label program's table is read, and the reply says how", async (t) => {
     "70004,3,4 High St,2,https://x.example/D2,D2,Cancelled,no",
     "Total,,,12,,,,",
   ].join("\n");
-  const { warnings, problems, ...summary } = await send(file);
+  const { warnings, problems, ...summary } = await send(file, "?column=order=2&column=tracking=6");
   assert.deepEqual(await parcels(), ["A1", "B1", "", ""]);
   assert.partialDeepStrictEqual(summary, {
     shipped: 2,
@@ -97,10 +97,7 @@ test("a label program's table is read, and the reply says how", async (t) => {
     JSON.stringify(problems),
     /^\[\{"line":4,"problem":"The quantity is not[^\]]*\],"order":2\}\]$/,
   );
-  assert.match(
-    JSON.stringify(warnings),
-    /Insured.*On hold.*not understood.*skipped.*Void.*skipped.*Cancelled/,
-  );
+  assert.match(JSON.stringify(warnings), /On hold.*not understood.*skipped.*Void.*skipped.*Cancelled/);
 });
 
 test("a flag or a date of voiding, or no under Shipped, keeps a parcel from shipping", async (t) => {

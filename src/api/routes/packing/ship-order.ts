@@ -20,8 +20,10 @@ import { actorForCommands, type Call } from "../../http/route.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { Finding, finding } from "../../imports/findings/finding.ts";
 import type { Answers } from "../../imports/findings/job.ts";
+import type { ParcelField } from "../../imports/interpret/parcels/parcel-columns.ts";
 import type { ParcelFile } from "../../imports/interpret/parcels/parcel-file.ts";
 import type { ParcelRow } from "../../imports/interpret/parcels/parcel-row.ts";
+import type { ColumnAnswers } from "../../imports/map/column-answers.ts";
 import { findMisnumberedRow } from "../../imports/match/parcels/misnumbered-row.ts";
 import { isPickListCurrent, type ListedParts } from "../../imports/match/parcels/pick-list.ts";
 import type { ImportedParcel } from "../../imports/plan/parcel-command.ts";
@@ -32,7 +34,12 @@ import { StockPicker } from "../orders/shipping/unshipped-orders.ts";
 /** The HTTP request that uploads the spreadsheet. The second type argument lists its query parameters. */
 export type ImportCall = Call<
   undefined,
-  { readonly dryRun?: boolean; readonly ask?: boolean; readonly answer?: Answers }
+  {
+    readonly dryRun?: boolean;
+    readonly ask?: boolean;
+    readonly answer?: Answers;
+    readonly column?: ColumnAnswers<ParcelField>;
+  }
 >;
 
 /** An order that the spreadsheet names, with its rows. `state` is undefined if the market has no such order. */

@@ -2,47 +2,11 @@
  * Recognises which item field a column heading in an imported spreadsheet names. For example, `Qty`, `Stock On Hand`
  * and `unitsInStock` all name the quantity.
  */
-import {
-  allItemFields,
-  canonicalHeading,
-  headingQualifiers,
-  headingsByField,
-  type ItemField,
-} from "./item-fields.ts";
-
-/**
- * The ways in which a heading can match an item field, most certain first: its canonical name (`Quantity`), an alias
- * (`Stock`), or a name with qualifying words (`Current stock`).
- */
-export const matchKinds = ["canonical", "alias", "qualified"] as const;
-
-export interface HeadingMeaning {
-  readonly field: ItemField;
-  readonly match: (typeof matchKinds)[number];
-}
-
-/** A longer cell is not treated as a heading. */
-const headingCharactersMax = 100;
-
-/** Matches a bracketed remark in a heading, such as `(EUR)`. */
-const remarkPattern = /[([{](.*?)[)\]}]/g;
-
-/** Normalises a heading to lower-case words. For example, `In_Stock (pcs)` becomes `in stock pcs`. */
-export function normalizeHeading(heading: string): string {
-  return heading
-    .normalize("NFKC")
-    .replace(/(?<=\p{Ll})(?=\p{Lu})/gu, " ")
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}\p{M}]+/gu, " ")
-    .trim();
-}
+import { headingCharactersMax, normalizeHeading, remarkPattern } from "../../map/heading-key.ts";
+import { allItemFields, headingQualifiers, headingsByField, type ItemField } from "./item-fields.ts";
 
 /** Headings are compared without spaces, because some, such as `UNITSINSTOCK` and `Lagermenge`, have none. */
 const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
-
-/** A heading in lower case, without bracketed remarks, spaces or punctuation. */
-export const headingKey = (heading: string): string =>
-  withoutSpaces(normalizeHeading(heading.slice(0, headingCharactersMax).replace(remarkPattern, " ")));
 
 const fieldsByName: ReadonlyMap<string, ItemField> = new Map(
   allItemFields.flatMap((field) =>
@@ -82,16 +46,14 @@ function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemFie
  * remark is ignored unless it is part of a known name: `Price (in cents)` is a known name, while `Unit price (EUR)` is
  * read as `unit price`.
  */
-export function createHeadingRecognizer(currency: string): (heading: string) => HeadingMeaning | undefined {
+export function createHeadingRecognizer(currency: string): (heading: string) => ItemField | undefined {
   const patterns = qualifiedHeadingPatterns(currency);
   return (heading) => {
     if (heading === "" || heading.length > headingCharactersMax) return undefined;
     const withoutRemarks = normalizeHeading(heading.replace(remarkPattern, " "));
-    const field = findFieldByName(heading) ?? findFieldByName(withoutRemarks);
-    if (field !== undefined)
-      return { field, match: withoutRemarks === canonicalHeading(field) ? "canonical" : "alias" };
-    const [qualifiedField] = patterns.find(([, one]) => one.test(withoutSpaces(withoutRemarks))) ?? [];
-    return qualifiedField && { field: qualifiedField, match: "qualified" };
+    const isQualified = ([, pattern]: (typeof patterns)[number]) =>
+      pattern.test(withoutSpaces(withoutRemarks));
+    return findFieldByName(heading) ?? findFieldByName(withoutRemarks) ?? patterns.find(isQualified)?.[0];
   };
 }
 

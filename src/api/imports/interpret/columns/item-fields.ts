@@ -109,8 +109,6 @@ export const headingsByField: Readonly<Record<ItemField, readonly [string, ...st
   availableUntil: ["available until"],
   unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
   location: ["location"],
-  // In most files, a column headed "product" really holds the item names. `chooseColumns` decides which meaning
-  // applies.
   product: ["product"],
   // A variant's options, such as `size=42; color=red`.
   options: ["options"],

@@ -2,7 +2,7 @@
  * Decides from the headings of an imported table whether its quantities count all units on the shelf, or only those
  * that can be bought. The shelf also has units that are held in carts, or committed (sold but not yet shipped).
  */
-import { normalizeHeading } from "./heading-meaning.ts";
+import { normalizeHeading } from "../../map/heading-key.ts";
 import { canonicalHeading, headingsByField } from "./item-fields.ts";
 import { fixedSaleTermColumns } from "./term-columns.ts";
 

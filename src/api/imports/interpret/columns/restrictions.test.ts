@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
-  assert.ok(!(file instanceof Finding));
+  assert.ok(!Array.isArray(file));
   return (await collectRows(file)).flatMap((row) => ("name" in row ? [row.terms] : []));
 }
 
@@ -38,13 +37,12 @@ test("a selling restriction in a Shopify or WooCommerce product row applies to a
 });
 
 test("a selling restriction that the import cannot apply, such as a minimum order quantity, causes a warning for its rows", async () => {
-  const userColumnMapping = new Map([["retired", ""]] as const);
+  const userColumnMapping = new Map([["retired", []]] as const);
   for (const [heading, free, cell] of [
     ["active", "1", "0"],
     ["Visibility in catalog", "visible", "hidden"],
     ["Minimum order quantity", "1", "6"],
     ["max_cart_qty", "0", "2"],
-    ["In stock?", "1", "0"],
   ]) {
     const { rows, warnings } = await summarizeFile(`name,${heading}\nA,${free}\nB,${cell}`, {
       userColumnMapping,

@@ -7,7 +7,7 @@
 import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import { headingKey } from "./heading-meaning.ts";
+import { headingKey } from "../../map/heading-key.ts";
 import type { FieldTexts } from "./item-fields.ts";
 import { columnRemedy, type UserColumnMapping } from "./user-column-mapping.ts";
 

@@ -12,14 +12,16 @@ import type { OrderNumber } from "../../../../lib/units.ts";
 import { Finding, finding } from "../../findings/finding.ts";
 import { type Job, unanswered } from "../../findings/job.ts";
 import { WarningCollector } from "../../findings/warning-collector.ts";
+import { type ColumnAnswers, findNamedColumns } from "../../map/column-answers.ts";
+import { type ColumnTable, columnQuestion, describeColumns } from "../../map/column-question.ts";
+import { headingKey } from "../../map/heading-key.ts";
+import { findHeadings, type Headings, headingsQuestion } from "../../map/heading-search.ts";
+import { confirmDoubts, mapColumns, rivalDoubts } from "../../map/mapping.ts";
 import { dataRecords } from "../../read/data-records.ts";
 import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
-import { findHeadingRow, type HeadingRow } from "../../read/heading-row.ts";
 import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../../read/hidden-parts.ts";
 import type { TableRecord } from "../../read/table-records.ts";
-import { headingKey } from "../columns/heading-meaning.ts";
-import { YesNoColumnDetector } from "../columns/yes-no-columns.ts";
-import { candidateColumns, chooseParcelColumns, findStatusColumns } from "./parcel-columns.ts";
+import { findStatusColumns, type ParcelField, parcelFields, parcelVocabulary } from "./parcel-columns.ts";
 import { type ParcelRow, readParcelRow } from "./parcel-row.ts";
 
 export const parcelRowsMax = 10_000;
@@ -38,54 +40,57 @@ export interface ParcelFile {
   readonly rowWarnings: WarningCollector;
   /** The reply's fields `sheet`, `encoding`, `columns` and `ignoredColumns`. */
   readonly howRead: object;
+  /** Every column, with its first cells and what it is read as. */
+  readonly columnTable: ColumnTable;
 }
 
-const hasOrderAndTracking = (headings: readonly string[]): boolean =>
-  candidateColumns("order", headings).length > 0 && candidateColumns("tracking", headings).length > 0;
-
-/** Tells `findTable` how to recognize a table of parcels. The heading row must name an order and a tracking column. */
-const parcelTables: TableKind<HeadingRow> = {
-  findHeader: (start, isSheet) =>
-    findHeadingRow(start, isSheet, (headings) => (hasOrderAndTracking(headings) ? 1 : 0)) ??
-    finding.missingColumn`No row has the column names "order" and "tracking". Put them above the order numbers and the tracking texts.`,
-  // Ranks a workbook's sheets. Each sheet with both columns gets 2, which `TableKind` defines as an ordinary table.
-  score: () => 2,
+const parcelTables = (job: Job, answers: ColumnAnswers<ParcelField>): TableKind<Headings> => ({
+  findHeader: (start, isSheet) => findHeadings(start, isSheet, parcelVocabulary, answers, job),
+  score: ({ isKnown, headings }) => {
+    const fields = headings.map((heading) => parcelVocabulary.meaningOf(heading)?.field);
+    return fields.includes("order") && fields.includes("tracking")
+      ? 3
+      : isKnown
+        ? 2
+        : Number(headings.length > 1);
+  },
   // If several sheets tie, the first is read with a warning, and the user need not choose.
   needsOneSheet: false,
-};
+});
 
 const rowsBetweenYields = 256;
 
 /** Names the columns of one kind for the reply: `status`, `status 2` and so on. */
 const numberedField = (name: string, index: number): string => (index === 0 ? name : `${name} ${index + 1}`);
 
-/** Parses a CSV or Excel file. `lastOrder` looks up the number of the market's newest order. */
+/** Parses a CSV or Excel file, or returns the refusal or the questions that prevent it. */
 export async function readParcelFile(
   file: Uint8Array,
   job: Job,
-  lastOrder: () => Promise<number>,
-): Promise<ParcelFile | Finding> {
-  const found = await findTable(file, parcelTables, { job });
-  if (found instanceof Finding) return found;
+  answers: ColumnAnswers<ParcelField> = new Map(),
+): Promise<ParcelFile | Finding[]> {
+  const found = await findTable(file, parcelTables(job, answers), { job });
+  if (found instanceof Finding) return [found];
   const { encoding, header, sheet } = found;
-  const { headings } = header;
+  const named = findNamedColumns(answers, header.headings, parcelFields);
+  if (named instanceof Finding) return [named.at(header.line)];
+  const headings = header.headings.map((heading, i) => (named.ignored.has(i) ? "" : heading));
+  const mapping = mapColumns({ ...header, headings }, parcelVocabulary, named);
+  const columns = new Map(Array.from(mapping.byField, ([field, [index = -1]]) => [field, index]));
   const statuses = findStatusColumns(headings);
-  // The detector finds the columns that have only yes and no. If such a column is not read, the user gets a warning,
-  // because the column may say which parcels leave.
-  const yesNoColumns = new YesNoColumnDetector(headings, statuses, { isWrittenByProgram: true });
+  const doubts = await confirmDoubts(found, mapping, rivalDoubts(mapping));
+  const statusMeanings = new Map(statuses.map(({ columnIndex }) => [columnIndex, "status"]));
+  const columnTable = await describeColumns(found, parcelVocabulary, mapping, doubts, statusMeanings);
+  const unsettled = [columnQuestion(found, columnTable) ?? [], headingsQuestion(header, job, true)].flat();
+  if (unsettled.length > 0) return unsettled;
   const records: TableRecord[] = [];
   for await (const record of dataRecords(found)) {
     if (records.length === parcelRowsMax)
-      return finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
+      return [
+        finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
+      ];
     records.push(record);
-    yesNoColumns.prescan(record.cells);
   }
-  const columns = await chooseParcelColumns(
-    headings,
-    records.map(({ cells }) => cells),
-    lastOrder,
-  );
-  if (columns instanceof Finding) return columns.at(header.line);
   // These columns have headings such as `SKU`, `Item`, `Product name` or `Item SKU`.
   const itemColumns = headings.flatMap((heading, columnIndex) =>
     /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? columnIndex : [],
@@ -110,16 +115,8 @@ export async function readParcelFile(
     ...(columns.has("line") ? itemColumns : []).map((index, i) => [numberedField("item", i), index] as const),
   ]);
   const isIgnored = (columnIndex: number): boolean =>
-    headings[columnIndex] !== "" && ![...indexByField.values()].includes(columnIndex);
-  // Bazaar's own export of orders to ship has yes/no columns, which need no warning.
-  const ignoredYesNo = yesNoColumns.unread(
-    (i) => isIgnored(i) && !/^metadata|^(?:fullyrefunded|unpaid)$/.test(headingKey(headings[i] ?? "")),
-  );
+    header.headings[columnIndex] !== "" && ![...indexByField.values()].includes(columnIndex);
   const fileWarnings = unreadSheetWarnings(found);
-  if (ignoredYesNo.length > 0)
-    fileWarnings.push(
-      finding.unreadColumn`These yes/no columns were not read: ${{ unread: ignoredYesNo }}. If one says which parcels leave, name it "shipped".`,
-    );
   // A file that names items may mean partial parcels. Without `line` and `quantity`, each row ships its whole order.
   const [firstItemColumn] = itemColumns;
   const item = firstItemColumn === undefined ? undefined : headings[firstItemColumn];
@@ -134,9 +131,10 @@ export async function readParcelFile(
     skipped: records.length - rows.length,
     allRowsByOrder: Map.groupBy(parsedRows, ({ order }) => order),
     fileWarnings,
+    columnTable,
     questions: unanswered(job, [
       parsedRows.some(({ fileLine }) => sheet?.hiddenLines.has(fileLine))
-        ? hiddenRowsQuestion(job, found)
+        ? hiddenRowsQuestion(found)
         : undefined,
       hiddenSheetQuestion(found),
       hiddenColumnsQuestion(found, indexByField.values()),
@@ -144,8 +142,10 @@ export async function readParcelFile(
     howRead: {
       sheet: sheet?.name,
       encoding,
-      columns: Object.fromEntries(Array.from(indexByField, ([field, i]) => [field, headings[i]])),
-      ignoredColumns: headings.filter((_, columnIndex) => isIgnored(columnIndex)),
+      columns: Object.fromEntries(
+        Array.from(indexByField, ([field, i]) => [field, headings[i] || `${i + 1}`]),
+      ),
+      ignoredColumns: header.headings.filter((_, columnIndex) => isIgnored(columnIndex)),
     },
   };
 }

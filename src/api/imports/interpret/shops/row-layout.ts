@@ -93,6 +93,8 @@ export function readRowOptions(
   const columnOptions = (layout.options ?? []).flatMap(([nameHeading, valueHeading], i) => {
     const value = cellUnder(valueHeading).replace(colourCodePattern, "");
     if (noOptionPattern.test(value)) return [];
+    if (isGenericTable(layout) && nameHeading === "" && /^[^=]+=./.test(value))
+      return parseTypedOptions(value.slice(0, parsedCharactersMax));
     const nameInRow = nameHeading === "" ? "" : cellUnder(nameHeading);
     return [{ name: nameInRow || productOptionNames[i] || valueHeading, value }];
   });

@@ -147,8 +147,6 @@ export interface ShopFormat {
    * not include those units.
    */
   readonly committedHeadings?: readonly string[];
-  /** Describes the sum that `cellConverters.quantity` may compute, for the question which column has the quantity. */
-  readonly quantityCalculationLabel?: string;
   /** Set if the platform exports prices with more decimals than it displays, so that the import must round them. */
   readonly roundsPrices?: true;
   /** Removes from a column heading any remark that must be ignored when the heading is matched. */

@@ -2,7 +2,7 @@
  * Recognises from its headings whether an imported file is the export of a known shop platform, such as Shopify. The
  * result, a `ShopHeader`, has the platform's format and finds the file's columns by heading.
  */
-import { normalizeHeading } from "../columns/heading-meaning.ts";
+import { normalizeHeading } from "../../map/heading-key.ts";
 import { declaredShopFormats } from "./declared-shop-formats.ts";
 import { magentoCatalog, magentoSources } from "./magento.ts";
 import { prestaShop } from "./prestashop.ts";

@@ -9,7 +9,7 @@
 
 import { finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import { normalizeHeading } from "../columns/heading-meaning.ts";
+import { normalizeHeading } from "../../map/heading-key.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
 import { notStockedPattern } from "../columns/row-numbers.ts";
 import {
@@ -164,8 +164,6 @@ export const shopifyInventoryRowsFormat: ShopFormat = {
   requiredHeadings: ["Handle", "Option1 Value|SKU", "Location", quantityHeadings.join("|")],
   columns: { ...itemIdentityColumns, location: ["Location"], quantity: quantityHeadings },
   cellConverters: { sku: cleanSku, quantity: availableQuantity },
-  // This label describes the computed quantity when the import asks the user which column has the quantity.
-  quantityCalculationLabel: quantityCalculationText,
   // This column counts the sold but unshipped units, which the available quantity does not include.
   committedHeadings: ["Committed (not editable)", "Committed"],
 };

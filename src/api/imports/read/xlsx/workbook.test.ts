@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
-import { Finding } from "../../findings/finding.ts";
 import { openItemFile } from "../../interpret/open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
@@ -159,7 +158,7 @@ test("a date cell is read as a text without a zone, in both of Excel's date syst
       decimals: 2,
       job: testJob(),
     });
-    assert.ok(!(file instanceof Finding));
+    assert.ok(!Array.isArray(file));
     const terms = { availableFrom: "2027-03-01 10:00:00", availableUntil: "2027-03-01" };
     assert.deepEqual(await collectRows(file), [{ line: 2, name: "A", terms }]);
   }
