@@ -76,6 +76,7 @@ const cases: Record<string, readonly Case[]> = {
     ["count", "Vare,Kode,Antall / Mug,A,7", 7, "column=sku=2", "column=quantity=3"],
     ["count", "Lager / Kode;Antall;Kr / A;7;1,5", 7, "column=sku=1", "column=quantity=2"],
     ["count", "Kode,Antall,Merknad / A,7,in stock", 7, "column=sku=1", "column=quantity=2"],
+    ["count", "A,7, / B,,lost", "which-headings", "column=sku=1", "column=quantity=2"],
     ["count", "A,7 / A,8", "which-headings", "column=sku=1", "column=quantity=2"],
     ["receive", "A,7 / A,8", 115, "column=sku=1", "column=quantity=2", "answer=headings=none"],
     ["receive", "Kode,Uke 7 / A,8", 108, "column=sku=1", "column=quantity=2", "answer=headings=yes"],

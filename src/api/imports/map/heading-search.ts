@@ -70,15 +70,15 @@ export function findHeadings<Field extends string>(
 }
 
 /**
- * Asks whether a row of unknown headings is a row of data. It cannot be one if it has no digit, and the job reads a
- * number from every row.
+ * Asks whether a row of unknown headings is a row of data. It cannot be one if the job reads numbers, and
+ * neither it nor a row above it has a digit.
  */
 export function headingsQuestion(
-  { isKnown, line, headings }: Headings,
+  { isKnown, line, headings, titles }: Headings,
   job: Job,
   readsNumbers: boolean,
 ): Finding[] {
-  if (isKnown || (readsNumbers && !headings.some((cell) => /\d/.test(cell)))) return [];
+  if (isKnown || (readsNumbers && ![...titles, ...headings].some((cell) => /\d/.test(cell)))) return [];
   const choices = [
     { answer: "headings=yes", label: "It has the headings" },
     { answer: "headings=none", label: "The file has no headings" },
