@@ -33,7 +33,7 @@ const integerTerms = termsWith("kind", "count");
 export const numberFields = ["price", "priceMinor", "quantity", ...integerTerms] as const;
 
 /** The headings that a stocktake sheet uses for the number of units found on the shelf. */
-export const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
+const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
 
 /**
  * The accepted headings of each field, normalised by `normalizeHeading`. The first is the canonical name, which

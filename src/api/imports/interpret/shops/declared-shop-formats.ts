@@ -79,7 +79,7 @@ export function createShopFormat(declaration: ShopDeclaration): ShopFormat {
  * Builds the pairs of column headings for product options 1, 2 and so on. `name` and `value` are templates, in which
  * `#` stands for the option's number.
  */
-export const numberedOptionHeadings = (
+const numberedOptionHeadings = (
   name: string,
   value: string,
   numbers = [..."123456"],
