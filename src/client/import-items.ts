@@ -14,6 +14,18 @@ import type { ImportOptions, ImportResult, ParcelImportOptions } from "./types.t
 /** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
 const uploadExtraTimeMs = 120_000;
 
+function queryOf(options: Omit<ImportOptions, "job"> & { readonly job?: string | undefined }): URLSearchParams {
+  const { columns = {}, newLocations = [], sameLocations = {}, answers = [], ...others } = options;
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
+  for (const [name, named] of Object.entries(columns))
+    for (const column of [named].flat()) query.append("column", `${name}=${column}`);
+  for (const answer of answers) query.append("answer", answer);
+  for (const name of newLocations) query.append("newLocation", name);
+  for (const pair of Object.entries(sameLocations)) query.append("sameLocation", pair.join("="));
+  return query;
+}
+
 export async function importItems(
   api: Requester,
   resource: string,
@@ -21,30 +33,16 @@ export async function importItems(
   options: ImportOptions,
   job: "edit" | "receive" | "count" | undefined,
 ): Promise<ImportResult> {
-  const {
-    columns = {},
-    newLocations = [],
-    sameLocations = {},
-    answers = [],
-    ...others
-  } = { ...options, job };
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));
-  for (const [name, heading] of Object.entries(columns)) query.append("column", `${name}=${heading}`);
-  for (const answer of answers) query.append("answer", answer);
-  for (const name of newLocations) query.append("newLocation", name);
-  for (const pair of Object.entries(sameLocations)) query.append("sameLocation", pair.join("="));
-  return await upload(api, `/${resource}/import?${query}`, file, others.dryRun, parseImport);
+  const path = `/${resource}/import?${queryOf({ ...options, job })}`;
+  return await upload(api, path, file, options.dryRun, parseImport);
 }
 
 export async function importParcels(
   api: Requester,
   file: string | Uint8Array,
-  { dryRun = false, answers = [] }: ParcelImportOptions,
+  options: ParcelImportOptions,
 ): Promise<ParcelImportResult> {
-  const query = new URLSearchParams({ dryRun: `${dryRun}` });
-  for (const answer of answers) query.append("answer", answer);
-  return await upload(api, `/to-ship/import?${query}`, file, dryRun, parseImportedParcels);
+  return await upload(api, `/to-ship/import?${queryOf(options)}`, file, options.dryRun, parseImportedParcels);
 }
 
 async function upload<Summary>(

@@ -419,10 +419,10 @@ export interface ImportOptions {
   /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";
   /**
-   * Maps item fields to the file's headings, such as `{ price: "Regular price" }`. `""` means that the field is not
-   * imported.
+   * Names each field's column by its heading or its number from 1, such as `{ price: "Regular price", sku: 2 }`. `""`
+   * means that the field is not imported, and `{ ignore: ["Note", 7] }` that these columns are not read.
    */
-  readonly columns?: Readonly<Record<string, string>>;
+  readonly columns?: Readonly<Record<string, string | number | readonly (string | number)[]>>;
   /** The stock location for rows that do not name one. */
   readonly location?: string;
   /** Confirms that these locations of the file are new. */
@@ -440,7 +440,7 @@ export interface ImportOptions {
 }
 
 /** How a tracking table is imported. */
-export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers">;
+export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns">;
 
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;

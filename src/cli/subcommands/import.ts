@@ -5,6 +5,7 @@
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
+import { quoteCellText } from "../../api/imports/findings/quote-cell-text.ts";
 import { parseUserColumnMapping } from "../../api/imports/interpret/columns/user-column-mapping.ts";
 import type { components } from "../../client/api.generated.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
@@ -20,7 +21,7 @@ import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
-import { answersOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
+import { answersOf, type ColumnTable, columnTableOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
 
 type Imported = components["schemas"]["Imported"];
 
@@ -38,6 +39,25 @@ async function readImportFile(path: string): Promise<Uint8Array<ArrayBuffer>> {
 const formatAnswer = ({ value = "", label, units }: Remedy): string =>
   `  --answer ${quoteForShell(value)}  ${label}${units === undefined ? "" : `: ${units} units`}`;
 
+/** Lists every column with its number, heading, field and first cells. A `?` marks a column that is in doubt. */
+function formatColumns(table: ColumnTable | undefined): readonly string[] {
+  if (table === undefined) return [];
+  const rows = [
+    ["", "heading", "read as", "first cells"],
+    ...table.columns.map(({ number, heading, field = "ignored", doubt, cells }) => [
+      `${number}`,
+      quoteCellText(heading),
+      doubt ? "?" : field,
+      cells.map((cell) => quoteCellText(cell)).join(", "),
+    ]),
+  ];
+  const widths = [0, 1, 2].map((i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
+  return [
+    ...rows.map((row) => `  ${row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join("  ")}`.trimEnd()),
+    `  In --column NAME=HEADING, a number can replace the heading. NAME is one of: ${table.fields.join(", ")}, ignore.`,
+  ];
+}
+
 /**
  * Lists the findings, and says how many of the `total` the reply has left out. A finding's text already names the flags
  * that fix it, except for `--answer`. A question's answers are listed below it.
@@ -45,6 +65,7 @@ const formatAnswer = ({ value = "", label, units }: Remedy): string =>
 function formatFindings(findings: readonly Finding[], total: number, prefix = ""): string[] {
   const lines = findings.flatMap((finding) => [
     `${prefix}${finding.line === undefined ? "" : `line ${finding.line}: `}${finding.problem ?? finding.warning}`,
+    ...formatColumns(columnTableOf(finding)),
     ...answersOf(finding).map(formatAnswer),
   ]);
   return total > findings.length ? [...lines, `${prefix}and ${total - findings.length} more`] : lines;

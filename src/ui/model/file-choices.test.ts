@@ -3,6 +3,7 @@ import { test } from "node:test";
 import {
   findingText,
   type ImportInputs,
+  queryOf,
   withAnswer,
   withAskedQuestions,
   withParameter,
@@ -30,7 +31,9 @@ test("questions can be answered in any order, but changing an answer drops the l
   assert.deepEqual(shown(answered), ["quantity=A", "rows=add"]);
   assert.deepEqual(shown(withAnswer(answered, 0, "quantity=B")), ["quantity=B"]);
   assert.deepEqual(shown(withParameter(answered, "sheet", "Two")), []);
-  assert.deepEqual(shown(withParameter(answered, "column", "sku=Code")), ["quantity=A"]);
+  assert.deepEqual(shown(withParameter(answered, "column", "sku=Code")), []);
+  const aboutFile = withAnswer(withAskedQuestions(none, ask("hidden")), 0, "hidden=skip");
+  assert.deepEqual(shown(withParameter(aboutFile, "column", "sku=Code")), ["hidden=skip"]);
 });
 
 test("a parameter replaces only the one that decided the same", () => {
@@ -43,6 +46,16 @@ test("a parameter replaces only the one that decided the same", () => {
     "sameLocation A=C",
   ]);
   assert.deepEqual(after(["similar", "new"], ["sheet", "A"], ["sheet", "B"], ["similar"]), ["sheet B"]);
+});
+
+test("a column has one field, whether it is named by heading or by number, and another sheet has other columns", () => {
+  const columns = ["Code", "Note"].map((heading, i) => ({ number: i + 1, heading, cells: [] }));
+  const chosen = ["sku=Code", "ignore=2", "ignore=1"].reduce(
+    (inputs, value) => withParameter(inputs, "column", value),
+    withAskedQuestions(none, [{ code: "which-columns", facts: { columns, fields: ["sku"] } }]),
+  );
+  assert.deepEqual(queryOf(chosen).getAll("column"), ["ignore=2", "ignore=1"]);
+  assert.equal(`${queryOf(withParameter(chosen, "sheet", "Two"))}`, "sheet=Two");
 });
 
 test("a refusal by the market is shown without its advice for programmers", () => {

@@ -41,8 +41,30 @@ export interface Question extends Finding {
   readonly answer?: string | undefined;
 }
 
+export interface ShownColumn {
+  /** Counts from 1. */
+  readonly number: number;
+  readonly heading: string;
+  readonly cells: readonly string[];
+  /** What the column is read as. It is absent if the column is ignored, or if the market has a `doubt` about it. */
+  readonly field?: string;
+  readonly doubt?: string;
+}
+
+/** How the market reads a file's columns. `fields` are what the user can choose for a column. */
+export interface ColumnTable {
+  readonly columns: readonly ShownColumn[];
+  readonly fields: readonly string[];
+}
+
+/** Returns the table of a question about the columns, or `undefined` for any other finding. */
+export const columnTableOf = ({ code, facts }: Finding): ColumnTable | undefined =>
+  code === "which-columns" ? (facts as ColumnTable | undefined) : undefined;
+
 /** Everything that the user has entered for one file. */
 export interface ImportInputs {
+  /** The columns as the market last showed them. They stay while the next preview loads, so that no menu moves. */
+  readonly table?: ColumnTable | undefined;
   readonly parameters: readonly (readonly [name: string, value: string])[];
   readonly questions: readonly Question[];
 }
@@ -71,42 +93,62 @@ function subjectOf(parameter: string, value = ""): string {
   // `newLocation` says that the file's location `key` is new, and `sameLocation` says that the market already has it.
   // The two parameters contradict each other, so they share one subject.
   if (parameter === "newLocation" || parameter === "sameLocation") return `location ${key}`;
+  // Several columns can have one of these fields.
+  if (parameter === "column" && /^(?:ignore|options|bin)=/.test(value)) return `column ${value}`;
   return parameter === "answer" || parameter === "column" ? `${parameter} ${key}` : parameter;
 }
 
+/** Splits a value of the parameter `column`, such as `price=Cost`. A heading that the table knows becomes its number. */
+function splitColumnValue({ table }: ImportInputs, value: string): readonly [field: string, column: string] {
+  const [field = "", column = ""] = value.split(/=(.*)/s);
+  const named = /\D/.test(column) ? table?.columns.find(({ heading }) => heading === column) : undefined;
+  return [field, `${named?.number ?? column}`];
+}
+
+/** The field that the user has chosen for a column, which may be "ignore". */
+export const chosenField = (inputs: ImportInputs, { number }: ShownColumn): string | undefined =>
+  inputs.parameters
+    .flatMap(([name, value]) => (name === "column" ? [splitColumnValue(inputs, value)] : []))
+    .find(([, column]) => column === `${number}`)?.[0];
+
 /**
  * Sets a parameter, and removes any earlier one about the same subject. If `value` is absent, all values of the
- * parameter are removed. If the parameter changes how the file is read, the outdated questions are dropped too.
+ * parameter are removed. If the parameter changes how the file is read, the outdated answers are dropped too.
  */
 export function withParameter(inputs: ImportInputs, parameter: string, value?: string): ImportInputs {
-  // A value of the parameter `column` has the form `FIELD=HEADING`.
-  const headingOf = (columnValue = ""): string => columnValue.slice(columnValue.indexOf("=") + 1);
-  // One column cannot be read as two fields, so `column=price=Cost` replaces `column=quantity=Cost`.
-  const reassignsHeading = (oldValue: string): boolean =>
-    parameter === "column" && headingOf(value) !== "" && headingOf(value) === headingOf(oldValue);
+  const columnOf = (columnValue = ""): string => splitColumnValue(inputs, columnValue)[1];
   const isReplaced = ([oldParameter, oldValue]: readonly [string, string]): boolean => {
     if (subjectOf(oldParameter, oldValue) === subjectOf(parameter, value)) return true;
-    const removesAllValues = value === undefined;
-    return oldParameter === parameter && (removesAllValues || reassignsHeading(oldValue));
+    if (oldParameter !== parameter) return parameter === "sheet" && oldParameter === "column";
+    // One column cannot be read as two fields, so `column=price=Cost` replaces `column=quantity=Cost`.
+    const isSameColumn = parameter === "column" && columnOf(value) !== "" && columnOf(value) === columnOf(oldValue);
+    return value === undefined || isSameColumn;
   };
   const kept = inputs.parameters.filter((each) => !isReplaced(each));
-  // These parameters change the headings and numbers that the answers were about.
-  const outdatesAnswers = ["column", "sheet", "decimal", "encoding"].includes(parameter);
-  // There is one exception. Choosing another sku column changes which items the rows match, but not which column has
-  // the quantities. So the question about the quantity column stays valid.
+  // Another choice of columns outdates the answers about rows, but not those about the file as a whole.
   const staysValid = ({ id }: Question): boolean =>
-    parameter === "column" && value?.startsWith("sku=") === true && id === "answer quantity";
+    parameter === "column"
+      ? /^answer (?:hidden|headings|job)/.test(id)
+      : !["sheet", "decimal", "encoding"].includes(parameter);
   return {
+    table: parameter === "sheet" ? undefined : inputs.table,
     parameters: value === undefined ? kept : [...kept, [parameter, value]],
-    questions: outdatesAnswers ? inputs.questions.filter(staysValid) : inputs.questions,
+    questions: inputs.questions.filter(staysValid),
   };
+}
+
+/** The query parameters that say what the user has entered. */
+export function queryOf({ parameters, questions }: ImportInputs): URLSearchParams {
+  const answers = questions.flatMap(({ answer }) => (answer ? [["answer", answer]] : []));
+  return new URLSearchParams([...parameters.map((pair) => [...pair]), ...answers]);
 }
 
 /**
  * Updates the questions after a preview, which is a trial run of the import. The questions among the preview's
- * `problems` replace the unanswered ones. Answered questions stay, in their order.
+ * `problems` replace the unanswered ones. Answered questions stay, in their order. `read` has the preview's columns.
  */
-export function withAskedQuestions(inputs: ImportInputs, problems: readonly Finding[]): ImportInputs {
+export function withAskedQuestions(inputs: ImportInputs, problems: readonly Finding[], read?: ColumnTable): ImportInputs {
+  const table = problems.map(columnTableOf).find(Boolean) ?? read ?? inputs.table;
   const asked = problems.flatMap((problem) => {
     const [first] = answersOf(problem);
     return first === undefined ? [] : { ...problem, id: subjectOf("answer", first.value) };
@@ -114,7 +156,7 @@ export function withAskedQuestions(inputs: ImportInputs, problems: readonly Find
   const kept = inputs.questions.filter(({ id, answer }) => answer || asked.some((each) => each.id === id));
   // A question that is asked again keeps its position, but loses its answer.
   const byId = new Map([...kept, ...asked].map((each) => [each.id, each]));
-  return { ...inputs, questions: [...byId.values()] };
+  return { ...inputs, table, questions: [...byId.values()] };
 }
 
 /**

@@ -3,7 +3,7 @@
  * whenever the user changes a parameter or answers a question.
  */
 import { useRef, useState } from "preact/hooks";
-import { type Finding, type ImportInputs, withAskedQuestions, withParameter } from "../model/file-choices.ts";
+import { type ColumnTable, type Finding, type ImportInputs, queryOf, withAskedQuestions, withParameter } from "../model/file-choices.ts";
 import { type LoadState, useAsyncData } from "../shared/market-data.ts";
 import { RequestRefusedError, useOffice } from "./office.ts";
 
@@ -41,15 +41,14 @@ let latestUpload: Promise<unknown> = Promise.resolve();
  * `path` is the import route, and ends with `?` or `&`. If `requiredParameter` is given, no preview is requested until
  * the user has set that parameter.
  */
-export function useFilePreview<Plan extends { readonly problems: readonly Finding[] }>(
+export function useFilePreview<Plan extends { readonly problems: readonly Finding[]; readonly columnTable?: ColumnTable }>(
   path: string,
   file: Blob,
   requiredParameter?: string,
 ): FilePreview<Plan> {
   const { request } = useOffice();
   const [inputs, changeInputs] = useState<ImportInputs>({ parameters: [], questions: [] });
-  const query = new URLSearchParams(inputs.parameters.map((pair) => [...pair]));
-  for (const { answer } of inputs.questions) if (answer) query.append("answer", answer);
+  const query = queryOf(inputs);
   // A waiting preview sees only the `query` of the render that started it. This ref has the latest render's query.
   const latestQuery = useRef("");
   latestQuery.current = `${query}`;
@@ -68,7 +67,7 @@ export function useFilePreview<Plan extends { readonly problems: readonly Findin
     if (lacksRequiredParameter || isOutdated()) return undefined;
     const result = await send(true).then(
       (plan): DryRunResult<Plan> => ({ plan, problems: plan.problems }),
-      (error: unknown) => {
+      (error: unknown): DryRunResult<Plan> => {
         // A refusal that lists problems with the file is a result to show, not a failed request.
         if (error instanceof RequestRefusedError && error.details.problems?.length)
           return { problems: error.details.problems };
@@ -76,7 +75,7 @@ export function useFilePreview<Plan extends { readonly problems: readonly Findin
       },
     );
     // The market stops sending a question once it is answered. Keep the questions, so that answers can be changed.
-    if (!isOutdated()) changeInputs((current) => withAskedQuestions(current, result.problems));
+    if (!isOutdated()) changeInputs((current) => withAskedQuestions(current, result.problems, result.plan?.columnTable));
     return result;
   });
   const set: FilePreview<Plan>["set"] = (...setting) =>

@@ -143,7 +143,6 @@ export function PlanSection(props: {
           </ul>
         </details>
       )}
-      {plan.ignoredColumns.length > 0 && <p>Ignored columns: {plan.ignoredColumns.join(", ")}.</p>}
       {added + changed + problemCount === 0 && <p class="empty">The file changes nothing.</p>}
       {Boolean(plan.previewCount) && <ChangedValues plan={plan} />}
       {newItems.length > 0 && (

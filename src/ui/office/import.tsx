@@ -12,7 +12,7 @@ import { formatInteger, plural } from "../shared/format.ts";
 import { Section, Select } from "../shared/parts.tsx";
 import { type Controls, FileField, QuestionFields, ReviewedFile } from "./file-findings.tsx";
 import { useFilePreview } from "./file-preview.ts";
-import { ColumnMenus, useSeenColumns } from "./import-columns.tsx";
+import { ColumnMenus } from "./import-columns.tsx";
 import { deliveryText, type ImportPlan, importJobLabels, PlanSection } from "./import-preview.tsx";
 import { type Api, useApiGet, useOffice } from "./office.ts";
 import { ExportButton, Heading } from "./pieces.tsx";
@@ -24,6 +24,7 @@ const fileHints: Readonly<Record<ImportJob, string>> = {
   receive: "A delivery note. Its units are added to the stock, and nothing else changes.",
   count: "A count sheet. Its units replace the stock of the items that it lists, and nothing else changes.",
 };
+const quantityLabels = { edit: "Units in stock", receive: "Units delivered", count: "Units counted" };
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
 /**
@@ -41,17 +42,12 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
   const [typedName, setTypedName] = useState("");
   const { parameters } = upload.inputs;
   const parameterValues = Object.fromEntries(parameters);
-  // If the market has refused the file, there is no plan, and `refusals` say why.
-  const { plan, problems: refusals = [] } = upload.loaded.data ?? {};
-  const seen = useSeenColumns(
-    plan,
-    refusals.flatMap(({ headings = [] }) => headings),
-  );
+  const plan = upload.loaded.data?.plan;
   const controls: Controls = {
     // A remedy may switch to another job. The job is the state of `ImportScreen`, and not a parameter of `upload`.
     set: (parameter, value) =>
       parameter === "job" ? chooseJob((value ?? "edit") as ImportJob) : upload.set(parameter, value),
-    headings: [...seen.headings],
+    headings: upload.inputs.table?.columns.flatMap(({ heading }) => heading || []) ?? [],
     locations: locations?.map(({ name }) => name) ?? [],
   };
   const carryOut = async (): Promise<void> => {
@@ -100,7 +96,7 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
         title={`How the columns of ${file.name} are read`}
         aside={format !== "table" && `recognized as ${format}`}
       >
-        <ColumnMenus job={job} seen={seen} parameters={parameters} set={upload.set} />
+        <ColumnMenus preview={upload} quantityLabel={quantityLabels[job]} />
         <div class="choices">
           {job === "receive" && (
             <label>
@@ -112,12 +108,6 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
             ["", job === "edit" ? "add them" : "refuse the file"],
             ["true", "skip them"],
           ])}
-          {job === "edit" &&
-            parameterMenu("Rows that resemble an item", "similar", [
-              ["", "ask"],
-              ["same", "are the same item"],
-              ["new", "are new items"],
-            ])}
           {locations &&
             locations.length > 1 &&
             parameterMenu("Units without a location lie at", "location", [

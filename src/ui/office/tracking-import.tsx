@@ -6,6 +6,7 @@ import { plural } from "../shared/format.ts";
 import { ActionButton } from "../shared/parts.tsx";
 import { FileField, FindingList, Remedies, ReviewedFile } from "./file-findings.tsx";
 import { useFilePreview } from "./file-preview.ts";
+import { ColumnMenus } from "./import-columns.tsx";
 import { type Api, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
 
@@ -16,8 +17,7 @@ type TrackingImportSummary = Api["ImportedParcels"];
  * that were recorded before, and now get their tracking text. `unchanged` counts those that need no change.
  */
 function TrackingImportReport(summary: TrackingImportSummary): JSX.Element {
-  const { dryRun, shipped, tracked, unchanged, problems, skipped, sheet, columns, ignoredColumns } = summary;
-  const columnTexts = Object.entries(columns).map(([column, heading]) => `“${heading}” as ${column}`);
+  const { dryRun, shipped, tracked, unchanged, problems, skipped, sheet } = summary;
   return (
     <>
       <p>
@@ -25,10 +25,7 @@ function TrackingImportReport(summary: TrackingImportSummary): JSX.Element {
         {tracked > 0 && `${tracked} fulfilled before and given tracking, `}
         {unchanged} recorded before, {problems.length} refused, {plural(skipped, "row")} skipped.
       </p>
-      <p>
-        Read{sheet !== undefined && ` from the sheet “${sheet}”`}: {columnTexts.join(", ")}.
-        {ignoredColumns.length > 0 && ` Not read: ${ignoredColumns.join(", ")}.`}
-      </p>
+      {sheet !== undefined && <p>Read from the sheet “{sheet}”.</p>}
     </>
   );
 }
@@ -93,9 +90,11 @@ function TrackingFile({ file }: { readonly file: File }): JSX.Element {
   return result ? (
     report(result)
   ) : (
-    <ReviewedFile preview={preview} controls={controls}>
+    <>
+<ColumnMenus preview={preview} quantityLabel="Units shipped" />
+<ReviewedFile preview={preview} controls={controls}>
       {report}
-    </ReviewedFile>
+    </ReviewedFile></>
   );
 }
 
