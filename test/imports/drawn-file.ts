@@ -15,6 +15,9 @@ export type Job = "edit" | "receive" | "count" | "track";
 /** What makes a file hard to read, and the jobs in which it occurs. */
 export const twistJobs = {
   "skus under a supplier's heading": ["receive", "count"],
+  "headings that nobody knows": ["edit", "receive", "count", "track"],
+  "a second column of integers": ["receive", "count"],
+  "a price merged over two rows": ["edit"],
   "a column of units": ["receive", "count"],
   "a sku copied down": ["edit", "receive", "count"],
   "a size copied down": ["edit", "receive", "count"],
@@ -29,24 +32,30 @@ export type Twist = keyof typeof twistJobs;
 /** A file, and all that its author knows about it. */
 export interface Attempt {
   readonly job: Job;
+  /** The name under which a delivery is received. */
+  readonly delivery: string;
   readonly bytes: Uint8Array;
   readonly meant: Books;
   /** The remedies that are true of the file, each as `parameter=value`. */
   readonly truths: readonly string[];
   /** Set if no answer makes the file say what is meant, so that its author must be stopped by a question. */
-  readonly isWrong?: boolean;
+  readonly isWrong: boolean;
+  /** What happens in the market between the preview and the import. */
+  meanwhile?(): Promise<void>;
   /** The file as text, for the report of a failure. */
   readonly shown: string;
 }
 
 /** `key` names the row's item or order, and `value` is its price, quantity or tracking text. */
-type Role = "key" | "value" | "stale" | "size" | "unit" | "description";
+type Role = "key" | "value" | "stale" | "other" | "size" | "unit" | "description";
 type Row = Partial<Record<Role, string>> & { isHidden?: boolean };
 
 interface Draft {
   readonly headings: Map<Role, string>;
   readonly rows: Row[];
   readonly truths: string[];
+  readonly meant: Books;
+  hasMergedValue?: boolean;
   hiddenColumn?: Role;
   hiddenSheet?: "alone" | "beside the true one";
   isWrong?: boolean;
@@ -94,7 +103,20 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
     headings.set("key", heading).set("description", "Description");
     for (const [i, row] of [...rows, spare].entries())
       row.description = `${inventWord(dice)} ware, type ${"ABCDEFGH"[i]}`;
-    truths.push(`column=sku=${heading}`, `answer=item=${heading}`);
+    truths.push(`answer=item=${heading}`);
+  },
+  "headings that nobody knows"({ headings }, dice) {
+    headings.set("key", dice.pick(["Kode", "Varenr", "Reference"])).set("value", dice.pick(["Zahl", "Wartość", "Wert B"]));
+  },
+  "a second column of integers"({ headings, rows }, dice, job) {
+    headings.set("other", dice.pick(["fiyat", "MRP", "Reorder level", "Ordered"]));
+    for (const row of rows) row.other = staleValue(dice, job);
+  },
+  "a price merged over two rows"(draft) {
+    const [small, , large] = draft.meant.items as [Item, Item, Item];
+    large.priceMinor = small.priceMinor;
+    Object.assign(draft.rows[1] as Row, { value: "" });
+    draft.hasMergedValue = true;
   },
   "a column of units"(draft, dice) {
     draft.headings.set("unit", dice.pick(["Unit", "UOM", "Einheit"]));
@@ -153,7 +175,7 @@ function saveWorkbook(dice: Dice, job: Job, draft: Draft, roles: readonly Role[]
   const decimals = dice.pick(["", ".0"]);
   const store = (cell = "") => {
     if (!/^\d+(?:[.,]\d+)?$/.test(cell)) return cell.replaceAll("&", "&amp;");
-    if (cell.startsWith("00")) return ['s="1"', `${Number(cell)}.0`] as const;
+    if (/^0\d{4}$/.test(cell)) return ['s="1"', `${Number(cell)}.0`] as const;
     return numericCell(/\D/.test(cell) ? cell.replace(",", ".") : cell + decimals);
   };
   const write = (rows: readonly Row[]): string =>
@@ -165,6 +187,9 @@ function saveWorkbook(dice: Dice, job: Job, draft: Draft, roles: readonly Role[]
   for (const [i, { isHidden }] of draft.rows.entries())
     if (isHidden)
       Today = Today.replace(`<row r="${i + 2}"`, `$& ${dice.pick(['hidden="1"', 'hidden="true"'])}`);
+  const letter = "ABCDEFGH"[roles.indexOf("value")];
+  if (draft.hasMergedValue)
+    Today = Today.replace("</sheetData>", `$&<mergeCells><mergeCell ref="${letter}2:${letter}3"/></mergeCells>`);
   const column = roles.indexOf(draft.hiddenColumn as Role) + 1;
   if (column > 0)
     Today = Today.replace("<sheetData>", `<cols><col min="${column}" max="${column}" hidden="1"/></cols>$&`);
@@ -176,7 +201,7 @@ function saveWorkbook(dice: Dice, job: Job, draft: Draft, roles: readonly Role[]
   return buildWorkbook({ Old, Today }, "", "", { Old: state });
 }
 
-export function saveText(dice: Dice, table: readonly (readonly string[])[]): Uint8Array {
+function saveText(dice: Dice, table: readonly (readonly string[])[]): Uint8Array {
   const separator = dice.pick([",", ";", "\t"]);
   const quote = (cell: string): string => (/[",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell);
   const text = table.map((row) => row.map(quote).join(separator)).join(dice.pick(["\n", "\r\n"]));
@@ -194,9 +219,11 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
     ["key", dice.pick(job === "track" ? ["order", "Order #"] : ["SKU", "sku", "Artikelnummer"])],
     ["value", dice.pick(valueHeadings[job])],
   ]);
-  const draft: Draft = { headings, rows, truths: [`column=quantity=${headings.get("value")}`] };
+  const draft: Draft = { headings, rows, meant, truths: [] };
   for (const twist of Object.keys(twistWriters) as Twist[])
     if (twists.has(twist)) twistWriters[twist](draft, dice, job, spare);
+  const [keyField, valueField] = job === "track" ? ["order", "tracking"] : ["sku", job === "edit" ? "price" : "quantity"];
+  draft.truths.push(`column=${keyField}=${headings.get("key")}`, `column=${valueField}=${headings.get("value")}`);
   const roles = dice.shuffle([...headings.keys()]);
   const table = [
     roles.map((role) => headings.get(role) ?? ""),
@@ -204,11 +231,12 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
   ];
   const { truths, isWrong = false, hiddenColumn, hiddenSheet } = draft;
   const needsWorkbook =
-    hiddenColumn ?? hiddenSheet ?? (twists.has("a hidden row") || twists.has("skus stored as numbers"));
+    hiddenColumn ?? hiddenSheet ?? draft.hasMergedValue ?? (twists.has("a hidden row") || twists.has("skus stored as numbers"));
   const bytes = needsWorkbook ? saveWorkbook(dice, job, draft, roles) : saveText(dice, table);
   const hidden = { rows: rows.flatMap((row, i) => (row.isHidden ? i + 2 : [])), hiddenColumn, hiddenSheet };
   return {
     job,
+    delivery: `Acme ${books.tag}`,
     bytes,
     meant,
     truths,
@@ -216,3 +244,9 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
     shown: [...table, JSON.stringify(hidden)].join("\n"),
   };
 }
+
+export const attemptWith = (dice: Dice, job: Job, table: string[][], meant: Books, truths: string[] = []): Attempt => ({
+  ...{ job, meant, truths, delivery: `Acme ${meant.tag}`, isWrong: false },
+  bytes: saveText(dice, table),
+  shown: table.join("\n"),
+});

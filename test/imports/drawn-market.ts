@@ -1,11 +1,38 @@
 /** Draws a small shop, opens it through the HTTP API, and reads back what an import may change. */
 import assert from "node:assert/strict";
-import type { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
+import { randomUUID } from "node:crypto";
 import type { Dice } from "../intent/table-spellings.ts";
 
-export type Shop = Awaited<ReturnType<typeof shopFor>>;
+export function shopAt(url: string, token?: string) {
+  const headers: Record<string, string> = token ? { authorization: `Bearer ${token}` } : {};
+  /** Sends a request such as `GET /stocks`, asserts that it succeeds, and returns the reply's data. */
+  async function ok(request: string, body?: object | string) {
+    const [method = "", path = ""] = request.split(/ (.*)/);
+    const type = typeof body === "string" ? "text/csv" : "application/json";
+    const response = await fetch(url + path, {
+      method,
+      headers: { ...headers, "content-type": type, "idempotency-key": randomUUID() },
+      body: typeof body === "object" ? JSON.stringify(body) : (body ?? null),
+    });
+    const { data, error } = JSON.parse(await response.text());
+    assert.equal(error, undefined, request);
+    return data;
+  }
+  return { url, headers, ok };
+}
+export type Shop = ReturnType<typeof shopAt>;
+
+/** Downloads one of Bazaar's exports. The drawn texts have no commas, so no cell is quoted. */
+export async function download({ url, headers }: Shop, path: string): Promise<string[][]> {
+  const text = await (await fetch(url + path, { headers })).text();
+  return text
+    .trim()
+    .split(/\r?\n/)
+    .map((line) => line.split(","));
+}
 
 export interface Item {
+  /** It is empty if Bazaar may choose the name. */
   readonly name: string;
   readonly sku: string;
   /** Only the variants of the shirt have a size. */
@@ -23,19 +50,21 @@ export interface Order {
 }
 
 export interface Books {
+  /** Two digits in every name and sku, so that several draws can share a market. */
+  readonly tag: number;
   readonly items: Item[];
   readonly orders: Order[];
 }
 
-/** With `hasNumericSkus`, every sku has five digits, and begins with zeros. */
-export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean): Promise<Books> {
+/** With `hasNumericSkus`, every sku has five digits, and begins with a zero. */
+export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean, tag = 10): Promise<Books> {
   const others = dice.shuffle(["Mug", "Teapot", "Candle", "Grüner Tee"]).slice(dice.between(0, 2));
-  const kinds = [...["S", "M", "L"].map((size) => ["Shirt", size]), ...others.map((name) => [name, ""])];
+  const kinds = [...["S", "M", "L"].map((size) => [`Shirt ${tag}`, size]), ...others.map((name) => [`${name} ${tag}`, ""])];
   const items = kinds.map(([name = "", size = ""], i) => ({
     name: size ? `${name} - ${size}` : name,
     sku: hasNumericSkus
-      ? `00${i + 1}${dice.between(10, 99)}`
-      : `${name.slice(0, 2).toUpperCase()}-${i}${size}`,
+      ? `0${tag}${i}${dice.between(0, 9)}`
+      : `${name.slice(0, 2).toUpperCase()}${tag}-${i}${size}`,
     size,
     priceMinor: dice.between(900, 4_000),
     onHand: dice.between(15, 25),
@@ -49,28 +78,29 @@ export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean
     "yes",
   ]);
   const body = ["name,sku,size,price cents,quantity,requires shipping", ...rows].join("\n");
-  assert.equal((await shop.world.get("/stocks/import", { method: "POST", body })).status, 200);
+  await shop.ok("POST /stocks/import", body);
   const orders: Order[] = [];
   for (const { name, sku } of dice.shuffle(items).slice(0, 3)) {
     const quantity = dice.between(1, 3);
     const { number } = await shop.ok("POST /orders", { name, quantity });
     orders.push({ number, sku, quantity, parcels: [] });
   }
-  return { items, orders };
+  return { tag, items, orders };
 }
 
-/** Returns the market's state in the shape of `books`. An item that the books lack is listed too. */
-export async function readMarket({ ok }: Shop, books: Books): Promise<Books> {
-  const listed: Item[] = await ok("GET /stocks");
+/** Asserts that the market has the items and parcels of `books`, and no further item. */
+export async function assertMarket({ ok }: Shop, books: Books, context = ""): Promise<void> {
+  const listed: Item[] = await ok("GET /stocks?limit=1000");
   // The test market begins with items of its own, which no file names.
   const drawn = listed.slice(listed.findIndex(({ name }) => name === books.items[0]?.name));
   const items = drawn.map(({ name, sku, priceMinor, onHand }, i) => ({
-    ...{ name, sku, priceMinor, onHand },
+    ...{ sku: sku ?? "", priceMinor, onHand },
+    name: books.items[i]?.name === "" ? "" : name,
     size: books.items[i]?.size ?? "",
   }));
   const orders = books.orders.map(async (order) => {
     const { fulfillments = [] } = await ok(`GET /orders/${order.number}`);
     return { ...order, parcels: fulfillments.map(({ tracking }: { tracking: string }) => tracking) };
   });
-  return { items, orders: await Promise.all(orders) };
+  assert.deepEqual({ ...books, items, orders: await Promise.all(orders), context }, { ...books, context });
 }

@@ -1,17 +1,21 @@
 /**
  * The law: whoever answers an import's questions truthfully gets the stock, prices and parcels that they meant. If the
- * file cannot say that, a question stops them, and nothing changes. The market is seen only through HTTP.
+ * file cannot say that, a question stops them, and nothing changes. The law holds over HTTP with and without
+ * optional parameters, and through the client. test/processes/pages/import-intentions.test.ts has the other callers.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
-import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";
+import { BazaarClient } from "../../src/client/client.ts";
+import { startWorldForTest } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { Dice } from "../intent/table-spellings.ts";
-import { Author, type PreviewedValue, type Reply } from "./author.ts";
-import { type Attempt, drawFile, type Job, saveText, type Twist, twistJobs } from "./drawn-file.ts";
-import { type Books, type Item, openMarket, readMarket, type Shop } from "./drawn-market.ts";
+import { Author } from "./author.ts";
+import { type Caller, overHttp, type PreviewedValue, type Reply, throughClient } from "./callers.ts";
+import { type Attempt, attemptWith, drawFile, type Job, type Twist, twistJobs } from "./drawn-file.ts";
+import { assertMarket, type Books, download, type Item, openMarket, type Shop, shopAt } from "./drawn-market.ts";
+import { mishaps } from "./drawn-mishaps.ts";
 
 /** If one of these is true, the file would do what is meant without it. But only its author can know that. */
 const neededAnswers = [
@@ -24,6 +28,7 @@ const neededAnswers = [
 
 interface Draw {
   readonly shop: Shop;
+  readonly callers: readonly Caller[];
   readonly dice: Dice;
   readonly books: Books;
   /** Counts the draws of one test from 0. */
@@ -42,8 +47,11 @@ async function forDraws(
       round +
       [...t.name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 1_000_003, 0);
     await t.test(`draw ${round} of BAZAAR_TEST_SEED=${testSeed}`, async (t) => {
-      const [shop, dice] = [await shopFor(t), new Dice(seededRandom(seed))];
+      const [shop, dice] = [shopAt((await startWorldForTest(t)).url), new Dice(seededRandom(seed))];
+      const client = new BazaarClient({ url: shop.url });
+      t.after(() => client.close());
       await check({
+callers: [overHttp(shop), overHttp(shop, true), throughClient(client)],
         shop,
         dice,
         round,
@@ -71,23 +79,32 @@ function assertPreview(preview: readonly PreviewedValue[] = [], books: Books, me
   );
 }
 
-/** Imports the file, and asserts the law. Returns the last preview. */
-async function carryOut({ shop, books }: Draw, attempt: Attempt): Promise<Reply> {
-  const author = new Author(shop, attempt);
+/** Previews the file through every caller, imports it through one, and asserts the law. Returns the last preview. */
+async function carryOut({ shop, callers, dice, books }: Draw, attempt: Attempt): Promise<Reply> {
+  const log = [attempt.shown, `True: ${attempt.truths}`];
+  const previews: { author: Author; reply: Reply }[] = [];
   try {
-    const reply = await author.preview();
-    assert.deepEqual(await readMarket(shop, books), books, "a preview changes nothing");
-    assert.equal(reply.problems.length > 0, attempt.isWrong === true, "exactly a wrong file is stopped");
-    if (attempt.job !== "track" && !attempt.isWrong) assertPreview(reply.preview, books, attempt.meant);
+    for (const caller of callers) {
+      const author = new Author(caller, attempt);
+      const reply = await author.preview();
+      previews.push({ author, reply });
+      log.push(`${author.answers}: ${JSON.stringify(reply)}`);
+      assert.deepEqual(author.answers, previews[0]?.author.answers, "every caller is asked the same");
+      assert.equal(reply.isStopped, attempt.isWrong, "exactly a wrong file is stopped");
+      if (attempt.job !== "track" && !attempt.isWrong && !attempt.meanwhile)
+        assertPreview(reply.preview, books, attempt.meant);
+    }
+    await assertMarket(shop, books, "a preview changes nothing");
+    const { author, reply } = dice.pick(previews);
     for (const needed of attempt.isWrong ? [] : neededAnswers) {
       const has = (answers: readonly string[]): boolean => answers.some((one) => needed.test(one));
       assert.equal(has(author.answers), has(attempt.truths), `the author is asked for ${needed}`);
     }
-    await author.send(false);
-    assert.deepEqual(await readMarket(shop, books), attempt.isWrong ? books : attempt.meant);
+    await author.importAfter(reply);
+    await assertMarket(shop, attempt.isWrong ? books : attempt.meant);
     return reply;
   } catch (cause) {
-    throw new Error([attempt.shown, `True: ${attempt.truths}`, ...author.log].join("\n"), { cause });
+    throw new Error(log.join("\n"), { cause });
   }
 }
 
@@ -97,7 +114,7 @@ for (const job of ["edit", "receive", "count", "track"] as const) {
   );
   test(`${job}: an ordinary file does what was meant without a question`, (t) =>
     forDraws(t, async (draw) => {
-      await carryOut(draw, drawFile(draw.dice, job, draw.books, new Set()));
+      await carryOut(draw, { ...drawFile(draw.dice, job, draw.books, new Set()), truths: [] });
     }));
   for (const twist of twists)
     test(`${job}: a file with ${twist} does what was meant, or nothing`, (t) =>
@@ -111,26 +128,11 @@ for (const job of ["edit", "receive", "count", "track"] as const) {
       ));
 }
 
-/** Downloads one of Bazaar's exports. The drawn texts have no commas, so no cell is quoted. */
-async function download({ world }: Shop, path: string): Promise<string[][]> {
-  const text = await (await fetch(world.url + path)).text();
-  return text
-    .trim()
-    .split(/\r?\n/)
-    .map((line) => line.split(","));
-}
-
-const attemptWith = (
-  dice: Dice,
-  job: Job,
-  table: string[][],
-  meant: Books,
-  truths: string[] = [],
-): Attempt => ({
-  ...{ job, meant, truths },
-  bytes: saveText(dice, table),
-  shown: table.join("\n"),
-});
+for (const [name, mishap] of Object.entries(mishaps))
+  test(`${name}: the import does what was meant, or nothing`, (t) =>
+    forDraws(t, async (draw) => {
+      await carryOut(draw, await mishap(draw.shop, draw.dice, draw.books));
+    }));
 
 test("count: a number typed under `on hand` in Bazaar's export of items becomes the units on the shelf", (t) =>
   forDraws(t, async (draw) => {
@@ -165,9 +167,9 @@ test("edit: the preview of a supplier's list shows how far the selling prices wo
       `${dice.between(1, 9)}`,
       (priceMinor / 100).toFixed(2),
     ]);
-    const author = new Author(shop, attemptWith(dice, "edit", [["SKU", "Qty", "Price"], ...rows], books));
+    const author = new Author(overHttp(shop), attemptWith(dice, "edit", [["SKU", "Qty", "Price"], ...rows], books));
     assertPreview((await author.preview()).preview, books, listed);
-    assert.deepEqual(await readMarket(shop, books), books);
+    await assertMarket(shop, books);
   }));
 
 test("track: Bazaar's export for labels comes back without a question or warning, although an order is unpaid", (t) =>

@@ -40,7 +40,7 @@ export function Remedies({ finding, controls }: { finding: Finding; controls: Co
     const setWithInput = (chosen: string): void => controls.set(parameter, (value ?? "") + chosen);
     if (input === undefined)
       return (
-        <button type="button" onClick={() => controls.set(parameter, value)}>
+        <button type="button" value={value} onClick={() => controls.set(parameter, value)}>
           {remedyLabel(remedy)}
         </button>
       );
@@ -98,6 +98,7 @@ export function QuestionFields(props: {
           <input
             type="radio"
             name={question.id}
+            value={value}
             checked={value === question.answer}
             onChange={() => choose(value)}
           />
