@@ -100,5 +100,5 @@ export const officeDelivery: Scene = async (browser, cleanup) => {
   const buffer = Buffer.from("SKU,Quantity,Ship Qty,Unit Price\nMUG-1,10,6,4.10\n");
   await page.locator("input[type=file]").setInputFiles({ name: "note.csv", mimeType: "text/csv", buffer });
   await page.getByLabel("Name of the delivery").fill("Acme 142");
-  return await screenshotDownTo(page.getByText("Answer each question above"));
+  return await screenshotDownTo(page.getByRole("button", { name: /Ignore Ship Qty/ }));
 };

@@ -821,7 +821,7 @@ export class BazaarClient {
   }
 
   /**
-   * Add the units of a delivery note to the stock (docs/deliveries-and-counts.md). `name` identifies the delivery, so
+   * Add the units of a delivery note to the stock (docs/files.md). `name` identifies the delivery, so
    * that it is added only once. Bazaar refuses an ambiguous file, such as one in which either of two columns could be
    * the quantity. The refusal's `problems` then list `choices`. Pick one, and call again with its `answer` in
    * `options.answers`. See `POST /items/import`.

@@ -14,7 +14,7 @@ export const fileFlags = {
   "skip-unknown": toggle("skip and list the rows that match no item"),
   column: texts(
     "NAME=HEADING",
-    'which column of the file is the name, sku, quantity and so on, such as sku="Our code"; sku= means that no column has the sku; may be repeated',
+    'which column of the file is the name, sku, quantity and so on, by its heading or number, such as sku="Our code" or sku=2; sku= means that no column has the sku, and ignore=2 that a column is not read; may be repeated',
   ),
   location: text(
     "NAME",
@@ -33,7 +33,7 @@ const answer = texts("ID=VALUE", "answer a question that an earlier run has prin
 const fileNote =
   "The market must be running. FILE is an .xlsx workbook or a text file, such as CSV. Give `-` as FILE to read standard input.";
 const stockNote =
-  "This command changes only the stock. A file can be ambiguous, for example if two columns could be the quantity. Bazaar then prints a question, and changes nothing until you run the command again with --answer. docs/deliveries-and-counts.md has examples.";
+  "This command changes only the stock. A file can be ambiguous, for example if two columns could be the quantity. Bazaar then prints a question, and changes nothing until you run the command again with the flag that answers it. docs/files.md has examples.";
 
 export const importSubcommands = {
   import: {

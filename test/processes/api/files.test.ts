@@ -262,10 +262,8 @@ test("a delivery that the command line and several clients send at once is added
   });
 });
 
-test("the guides' examples of `import`, `receive` and `count` print what the guides show, and change what they say", async () => {
-  const guides = ["files", "deliveries-and-counts"]
-    .map((name) => readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), "utf8"))
-    .join("");
+test("the guide's examples of `import`, `receive` and `count` print what the guide shows, and change what it says", async () => {
+  const guides = readFileSync(new URL("../../../docs/files.md", import.meta.url), "utf8");
   for (const [, name = "", text = ""] of guides.matchAll(/`(\w+\.csv)`:\n\n```csv\n(.*?)```/gs))
     writeTestFile(name, text);
   const codes = [];
@@ -284,7 +282,7 @@ test("the guides' examples of `import`, `receive` and `count` print what the gui
     assert.equal(stdout + stderr, shown, line);
     codes.push(code);
   }
-  assert.deepEqual(codes, [0, 0, 0, 0, 1, 0, 0]);
+  assert.deepEqual(codes, [0, 0, 0, 1, 0, 0]);
   for (const [name, data] of Object.entries({
     Mug: { quantity: 25, priceMinor: 1_290 },
     Cup: { quantity: 100 },
@@ -295,14 +293,14 @@ test("the guides' examples of `import`, `receive` and `count` print what the gui
   assert.equal((await sharedMarket().run("receive", sharedMarket().file("note.csv"))).code, 2);
 });
 
-test("the client gets the choices of a question, and answers it for a count and for a delivery", async (t) => {
+test("the client gets the question about columns, and answers it for a count and for a delivery", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
   await client.importItems("name,sku,price,quantity\nPot,POT-1,9,100\n");
   const sheet = "SKU,On Hand,Count\nPOT-1,100,93\n";
-  const problems = [{ choices: [{ answer: "quantity=Count", units: 93 }] }];
+  const problems = [{ code: "which-columns", facts: { missing: ["quantity"] } }];
   assert.partialDeepStrictEqual(await client.countStock(sheet), { kind: "refused", problems });
-  await client.countStock(sheet, { answers: ["quantity=Count"] });
+  await client.countStock(sheet, { columns: { quantity: 3 } });
   const note = "SKU,Ordered,Qty Received,Unit Price\nPOT-1,10,6,4.10\n";
   assert.equal((await client.importItems(note, { job: "edit" })).kind, "refused");
   await client.receiveDelivery("DN 2", note, { answers: ["quantity=Qty Received"] });

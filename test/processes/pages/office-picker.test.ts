@@ -224,7 +224,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await startImport("Edit items", "Artikel,Preis,Bestand,covers bundles,Limit\nNib,3,9,yes,2\n");
     await page.getByRole("alert").getByText("at which location").waitFor();
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
-    assert.deepEqual(await main.locator(".choices").first().locator("option:checked").allTextContents(), [
+    assert.deepEqual(await main.locator(".file-columns option:checked").allTextContents(), [
       "Name",
       "Price",
       "Units in stock",
@@ -313,10 +313,10 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       await add("Cup", { sku: "CUP-1", quantity: 100 });
       await startImport("Count the stock", "SKU,On Hand,Count\nCUP-1,100,90\nCUP-1,,93\n");
       await box("Units without a location lie at").selectOption("default");
-      await main.getByText("Answer each question above").waitFor();
-      await choose(/On Hand.*100 units/);
+      await main.getByRole("row", { name: /^Count 90 · 93/ }).waitFor();
+      await box("On Hand").selectOption("Units counted");
       await main.getByText("The file changes nothing.").waitFor();
-      await choose(/Count.*183 units/);
+      await box("Count").selectOption("Units counted");
       await main.getByText("Answer each question above").waitFor();
       assert.equal(await main.getByRole("button", { name: "Import", exact: true }).count(), 0);
       await assertAccessible(page, "questions about a count");
@@ -333,7 +333,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       await startImport("Receive a delivery", "Acme Part #,Description,Qty,Unit\nCUP-1,Beaker,2,Tray\n");
       await page.getByLabel("Name of the delivery").fill("DN 8");
       await box("Units without a location lie at").selectOption("default");
-      const asSku = main.getByRole("button", { name: /Acme Part #/ });
+      const asSku = main.getByRole("button", { name: /Read Acme Part #/ });
       await asSku.waitFor();
       await assertAccessible(page, "the question about a column");
       await asSku.click();
@@ -347,7 +347,8 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     "the preview begins with the largest relative change, and names the ignored columns",
     async () => {
       await startImport("Edit items", "SKU,Price,Supplier\nCUP-1,13.00,Acme\nBT-42,4.10,Acme\n");
-      await main.getByText("Ignored columns: Supplier.").waitFor();
+      await main.getByRole("group", { name: "Changed values" }).waitFor();
+      assert.equal(await box("Supplier").inputValue(), "ignore");
       const rows = await main
         .getByRole("group", { name: "Changed values" })
         .locator("tbody tr")

@@ -20,7 +20,7 @@ import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import { fileProblemSchema, fileRefusedError, fileWarningSchema } from "./finding-replies.ts";
 import { ItemImporter } from "./import-items.ts";
 import { importOptions } from "./import-parameters.ts";
-import { sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
+import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
 
 const previewedValue = (description: string) =>
   rawJsonSchema({ description, type: ["string", "number", "boolean", "null"] });
@@ -99,6 +99,7 @@ const importSummarySchema = namedSchema(
       // the file with an accent, by which the user can check the guess.
       example: string,
       sheet: sheetSchema,
+      columnTable: columnTableSchema,
       delivery: describe(
         "Present if the file was imported as a delivery of goods, whose units are added to the stock.",
         reply(

@@ -43,6 +43,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     sheet: sheet?.name,
     encoding,
     columns,
+    columnTable: file.columnTable,
     ignoredColumns: file.ignoredColumns(),
   };
 }

@@ -40,7 +40,7 @@ import { notImportedProblem } from "../../imports/submit/import-submission.ts";
 import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
 import { columnParameter, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
-import { sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
+import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
 import { readUnpaidMark } from "../orders/reading/read-unpaid.ts";
 import { fulfillmentRoutes } from "../orders/shipping/fulfillments-api.ts";
@@ -117,7 +117,7 @@ const importReply = namedSchema(
       ),
       ...tableReadingFields,
     },
-    { sheet: sheetSchema },
+    { sheet: sheetSchema, columnTable: columnTableSchema },
   ),
 );
 

@@ -76,6 +76,7 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
     ),
     warnings: findings.warnings.map(findingToWarningJson),
     ...file.howRead,
+    columnTable: file.columnTable,
   };
   return respondData(http, JSON.stringify(summary), []);
 }
