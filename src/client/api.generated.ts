@@ -761,6 +761,7 @@ export interface components {
             readonly example?: string;
             /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
+            readonly columnTable?: components["schemas"]["ColumnTable"];
             /** @description Present if the file was imported as a delivery of goods, whose units are added to the stock. */
             readonly delivery?: {
                 /** @description Your name for this delivery of goods, as you first sent it in the parameter `delivery`. */
@@ -1378,6 +1379,7 @@ export interface components {
             readonly ignoredColumns: readonly string[];
             /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
+            readonly columnTable?: components["schemas"]["ColumnTable"];
         };
         readonly Purchase: {
             /** @description The numbers of the purchase's orders, oldest first: the original order, and the orders that its exchanges placed. */
@@ -2006,6 +2008,26 @@ export interface components {
             };
             /** @description The changes to the request that may settle the finding. */
             readonly remedies?: readonly components["schemas"]["Remedy"][];
+        };
+        /** @description How each column is read. The question `which-columns` has the same form in its `facts`. */
+        readonly ColumnTable: {
+            readonly columns: readonly {
+                /** @description The column's position, counted from 1. */
+                readonly number: number;
+                readonly heading: string;
+                /** @description The first filled cells, shortened. */
+                readonly cells: readonly string[];
+                /** @description What the column is read as. It is absent if the column is ignored or in doubt. */
+                readonly field?: string;
+                /** @description In a question, why the column is in doubt. */
+                readonly doubt?: string;
+                /** @description The field that a column in doubt may have. */
+                readonly mayBe?: string;
+            }[];
+            /** @description The names that the parameter `column` takes in this job, besides `ignore`. */
+            readonly fields: readonly string[];
+            /** @description In a question, the fields that still need a column. */
+            readonly missing: readonly string[];
         };
         readonly Remedy: {
             /** @description A description of the remedy, to show to a person. */

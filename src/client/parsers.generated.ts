@@ -546,8 +546,34 @@ export function parseFileWarning(value: unknown) {
   };
 }
 
+export const optionalOfColumnTable_columns = {
+  field: f.text,
+  doubt: f.text,
+  mayBe: f.text,
+};
+
+export function parseColumnTable_columns(value: unknown) {
+  const from = f.fields(value, "ColumnTable.columns");
+  return {
+    number: f.integer(from, "number"),
+    heading: f.text(from, "heading"),
+    cells: f.each(f.text)(from, "cells"),
+    ...f.optionalFields(from, optionalOfColumnTable_columns),
+  };
+}
+
+export function parseColumnTable(value: unknown) {
+  const from = f.fields(value, "ColumnTable");
+  return {
+    columns: f.each(f.nested(parseColumnTable_columns))(from, "columns"),
+    fields: f.each(f.text)(from, "fields"),
+    missing: f.each(f.text)(from, "missing"),
+  };
+}
+
 export const optionalOfImportedParcels = {
   sheet: f.text,
+  columnTable: f.nested(parseColumnTable),
 };
 
 export function parseImportedParcels(value: unknown) {
@@ -652,6 +678,7 @@ export function parseImported_unknownItems(value: unknown) {
 
 export const optionalOfImported = {
   sheet: f.text,
+  columnTable: f.nested(parseColumnTable),
   delivery: f.nested(parseImported_delivery),
   unknownCount: f.integer,
   unknownItems: f.each(f.nested(parseImported_unknownItems)),
