@@ -14,7 +14,9 @@ import type { ImportOptions, ImportResult, ParcelImportOptions } from "./types.t
 /** The extra time that an upload may take. An import of 100,000 items takes half a minute. */
 const uploadExtraTimeMs = 120_000;
 
-function queryOf(options: Omit<ImportOptions, "job"> & { readonly job?: string | undefined }): URLSearchParams {
+function queryOf(
+  options: Omit<ImportOptions, "job"> & { readonly job?: string | undefined },
+): URLSearchParams {
   const { columns = {}, newLocations = [], sameLocations = {}, answers = [], ...others } = options;
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(others)) if (value !== undefined) query.set(name, String(value));

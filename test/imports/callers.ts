@@ -27,7 +27,11 @@ export const splitPair = (text: string) => text.split(/=(.*)/s, 2) as [string, s
 
 interface Problem {
   readonly code: string;
-  readonly remedies: readonly { readonly parameter: string; readonly value?: string; readonly input?: string }[];
+  readonly remedies: readonly {
+    readonly parameter: string;
+    readonly value?: string;
+    readonly input?: string;
+  }[];
 }
 
 /** Decides on the findings' data, never on their sentences. The question about columns takes any column. */

@@ -106,7 +106,9 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
     truths.push(`answer=item=${heading}`);
   },
   "headings that nobody knows"({ headings }, dice) {
-    headings.set("key", dice.pick(["Kode", "Varenr", "Reference"])).set("value", dice.pick(["Zahl", "Wartość", "Wert B"]));
+    headings
+      .set("key", dice.pick(["Kode", "Varenr", "Reference"]))
+      .set("value", dice.pick(["Zahl", "Wartość", "Wert B"]));
   },
   "a second column of integers"({ headings, rows }, dice, job) {
     headings.set("other", dice.pick(["fiyat", "MRP", "Reorder level", "Ordered"]));
@@ -189,7 +191,10 @@ function saveWorkbook(dice: Dice, job: Job, draft: Draft, roles: readonly Role[]
       Today = Today.replace(`<row r="${i + 2}"`, `$& ${dice.pick(['hidden="1"', 'hidden="true"'])}`);
   const letter = "ABCDEFGH"[roles.indexOf("value")];
   if (draft.hasMergedValue)
-    Today = Today.replace("</sheetData>", `$&<mergeCells><mergeCell ref="${letter}2:${letter}3"/></mergeCells>`);
+    Today = Today.replace(
+      "</sheetData>",
+      `$&<mergeCells><mergeCell ref="${letter}2:${letter}3"/></mergeCells>`,
+    );
   const column = roles.indexOf(draft.hiddenColumn as Role) + 1;
   if (column > 0)
     Today = Today.replace("<sheetData>", `<cols><col min="${column}" max="${column}" hidden="1"/></cols>$&`);
@@ -222,8 +227,12 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
   const draft: Draft = { headings, rows, meant, truths: [] };
   for (const twist of Object.keys(twistWriters) as Twist[])
     if (twists.has(twist)) twistWriters[twist](draft, dice, job, spare);
-  const [keyField, valueField] = job === "track" ? ["order", "tracking"] : ["sku", job === "edit" ? "price" : "quantity"];
-  draft.truths.push(`column=${keyField}=${headings.get("key")}`, `column=${valueField}=${headings.get("value")}`);
+  const [keyField, valueField] =
+    job === "track" ? ["order", "tracking"] : ["sku", job === "edit" ? "price" : "quantity"];
+  draft.truths.push(
+    `column=${keyField}=${headings.get("key")}`,
+    `column=${valueField}=${headings.get("value")}`,
+  );
   const roles = dice.shuffle([...headings.keys()]);
   const table = [
     roles.map((role) => headings.get(role) ?? ""),
@@ -231,7 +240,10 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
   ];
   const { truths, isWrong = false, hiddenColumn, hiddenSheet } = draft;
   const needsWorkbook =
-    hiddenColumn ?? hiddenSheet ?? draft.hasMergedValue ?? (twists.has("a hidden row") || twists.has("skus stored as numbers"));
+    hiddenColumn ??
+    hiddenSheet ??
+    draft.hasMergedValue ??
+    (twists.has("a hidden row") || twists.has("skus stored as numbers"));
   const bytes = needsWorkbook ? saveWorkbook(dice, job, draft, roles) : saveText(dice, table);
   const hidden = { rows: rows.flatMap((row, i) => (row.isHidden ? i + 2 : [])), hiddenColumn, hiddenSheet };
   return {
@@ -245,7 +257,13 @@ export function drawFile(dice: Dice, job: Job, books: Books, twists: ReadonlySet
   };
 }
 
-export const attemptWith = (dice: Dice, job: Job, table: string[][], meant: Books, truths: string[] = []): Attempt => ({
+export const attemptWith = (
+  dice: Dice,
+  job: Job,
+  table: string[][],
+  meant: Books,
+  truths: string[] = [],
+): Attempt => ({
   ...{ job, meant, truths, delivery: `Acme ${meant.tag}`, isWrong: false },
   bytes: saveText(dice, table),
   shown: table.join("\n"),

@@ -59,7 +59,10 @@ export interface Books {
 /** With `hasNumericSkus`, every sku has five digits, and begins with a zero. */
 export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean, tag = 10): Promise<Books> {
   const others = dice.shuffle(["Mug", "Teapot", "Candle", "Grüner Tee"]).slice(dice.between(0, 2));
-  const kinds = [...["S", "M", "L"].map((size) => [`Shirt ${tag}`, size]), ...others.map((name) => [`${name} ${tag}`, ""])];
+  const kinds = [
+    ...["S", "M", "L"].map((size) => [`Shirt ${tag}`, size]),
+    ...others.map((name) => [`${name} ${tag}`, ""]),
+  ];
   const items = kinds.map(([name = "", size = ""], i) => ({
     name: size ? `${name} - ${size}` : name,
     sku: hasNumericSkus

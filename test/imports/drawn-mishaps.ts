@@ -16,7 +16,12 @@ function edited(books: Books, { name }: Item, values: Partial<Item>): Books {
   return { ...books, items: books.items.map((one) => (one.name === name ? { ...one, ...values } : one)) };
 }
 
-async function addItem(shop: Shop, books: Books, name: string, fields: { sku?: string; location?: string } = {}) {
+async function addItem(
+  shop: Shop,
+  books: Books,
+  name: string,
+  fields: { sku?: string; location?: string } = {},
+) {
   const item = { name: `${name} ${books.tag}`, sku: fields.sku ?? "", size: "", priceMinor: 900, onHand: 9 };
   await shop.ok("POST /stocks", { name: item.name, priceMinor: 900, quantity: 9, ...fields });
   books.items.push(item);
@@ -29,7 +34,10 @@ const withColleague =
   async (shop, dice, books) => {
     const [item, amount] = [books.items[0] as Item, dice.between(2_000, 2_900)];
     const meanwhile = async (): Promise<void> => {
-      await shop.ok(`PATCH /stocks/${item.name}`, job === "edit" ? { priceMinor: 2 * amount } : { delta: 50 });
+      await shop.ok(
+        `PATCH /stocks/${item.name}`,
+        job === "edit" ? { priceMinor: 2 * amount } : { delta: 50 },
+      );
       Object.assign(item, job === "edit" ? { priceMinor: 2 * amount } : { onHand: item.onHand + 50 });
     };
     return { ...drawFile(dice, job, books, new Set()), meant: books, meanwhile };
@@ -69,9 +77,18 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     const added = ["Blouse S", "Blouse S", "Coat S", "Coat M"].map((words, i) => {
       const [product, size = ""] = words.split(" ");
       const values = { priceMinor: dice.between(900, 4_000), onHand: dice.between(1, 9) };
-      return { product: `${product} ${books.tag}`, item: { name: "", sku: `N${books.tag}-${i}`, size, ...values } };
+      return {
+        product: `${product} ${books.tag}`,
+        item: { name: "", sku: `N${books.tag}-${i}`, size, ...values },
+      };
     });
-    const rows = added.map(({ product, item }) => [product, item.sku, item.size, formatPrice(item.priceMinor), `${item.onHand}`]);
+    const rows = added.map(({ product, item }) => [
+      product,
+      item.sku,
+      item.size,
+      formatPrice(item.priceMinor),
+      `${item.onHand}`,
+    ]);
     const meant = { ...books, items: [...books.items, ...added.map(({ item }) => item)] };
     return attemptWith(dice, "edit", [["name", "sku", "size", "price", "quantity"], ...rows], meant);
   },
@@ -81,10 +98,20 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
       ["Çay bardağı", "\xc7ay barda\xf0\xfd", "windows-1254"],
       ["Crème", "Cr\xe8me", "windows-1252"],
     ] as const);
-    const item = { name: `${words} ${books.tag}`, sku: `T${books.tag}`, size: "", priceMinor: 300, onHand: 4 };
+    const item = {
+      name: `${words} ${books.tag}`,
+      sku: `T${books.tag}`,
+      size: "",
+      priceMinor: 300,
+      onHand: 4,
+    };
     const shown = `name;sku;price;quantity\r\n${saved} ${books.tag};${item.sku};3;4`;
     const meant = { ...books, items: [...books.items, item] };
-    return { ...attemptWith(dice, "edit", [], meant, [`encoding=${encoding}`]), bytes: Buffer.from(shown, "latin1"), shown };
+    return {
+      ...attemptWith(dice, "edit", [], meant, [`encoding=${encoding}`]),
+      bytes: Buffer.from(shown, "latin1"),
+      shown,
+    };
   },
   "a colleague changes a price after the preview": withColleague("edit"),
   "a colleague adds units after the preview of a count": withColleague("count"),

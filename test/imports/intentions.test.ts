@@ -6,15 +6,23 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
+import { BazaarClient } from "../../src/client/client.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
-import { BazaarClient } from "../../src/client/client.ts";
 import { startWorldForTest } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { Dice } from "../intent/table-spellings.ts";
 import { Author } from "./author.ts";
 import { type Caller, overHttp, type PreviewedValue, type Reply, throughClient } from "./callers.ts";
 import { type Attempt, attemptWith, drawFile, type Job, type Twist, twistJobs } from "./drawn-file.ts";
-import { assertMarket, type Books, download, type Item, openMarket, type Shop, shopAt } from "./drawn-market.ts";
+import {
+  assertMarket,
+  type Books,
+  download,
+  type Item,
+  openMarket,
+  type Shop,
+  shopAt,
+} from "./drawn-market.ts";
 import { mishaps } from "./drawn-mishaps.ts";
 
 /** If one of these is true, the file would do what is meant without it. But only its author can know that. */
@@ -51,7 +59,7 @@ async function forDraws(
       const client = new BazaarClient({ url: shop.url });
       t.after(() => client.close());
       await check({
-callers: [overHttp(shop), overHttp(shop, true), throughClient(client)],
+        callers: [overHttp(shop), overHttp(shop, true), throughClient(client)],
         shop,
         dice,
         round,
@@ -167,7 +175,10 @@ test("edit: the preview of a supplier's list shows how far the selling prices wo
       `${dice.between(1, 9)}`,
       (priceMinor / 100).toFixed(2),
     ]);
-    const author = new Author(overHttp(shop), attemptWith(dice, "edit", [["SKU", "Qty", "Price"], ...rows], books));
+    const author = new Author(
+      overHttp(shop),
+      attemptWith(dice, "edit", [["SKU", "Qty", "Price"], ...rows], books),
+    );
     assertPreview((await author.preview()).preview, books, listed);
     await assertMarket(shop, books);
   }));

@@ -21,7 +21,13 @@ import { quoteCommand } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { errorMessageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
-import { answersOf, type ColumnTable, columnTableOf, type Finding, type Remedy } from "../../ui/model/file-choices.ts";
+import {
+  answersOf,
+  type ColumnTable,
+  columnTableOf,
+  type Finding,
+  type Remedy,
+} from "../../ui/model/file-choices.ts";
 
 type Imported = components["schemas"]["Imported"];
 

@@ -121,7 +121,8 @@ export function withParameter(inputs: ImportInputs, parameter: string, value?: s
     if (subjectOf(oldParameter, oldValue) === subjectOf(parameter, value)) return true;
     if (oldParameter !== parameter) return parameter === "sheet" && oldParameter === "column";
     // One column cannot be read as two fields, so `column=price=Cost` replaces `column=quantity=Cost`.
-    const isSameColumn = parameter === "column" && columnOf(value) !== "" && columnOf(value) === columnOf(oldValue);
+    const isSameColumn =
+      parameter === "column" && columnOf(value) !== "" && columnOf(value) === columnOf(oldValue);
     return value === undefined || isSameColumn;
   };
   const kept = inputs.parameters.filter((each) => !isReplaced(each));
@@ -139,15 +140,21 @@ export function withParameter(inputs: ImportInputs, parameter: string, value?: s
 
 /** The query parameters that say what the user has entered. */
 export function queryOf({ parameters, questions }: ImportInputs): URLSearchParams {
-  const answers = questions.flatMap(({ answer }) => (answer ? [["answer", answer]] : []));
-  return new URLSearchParams([...parameters.map((pair) => [...pair]), ...answers]);
+  const query = new URLSearchParams();
+  for (const [name, value] of parameters) query.append(name, value);
+  for (const { answer } of questions) if (answer) query.append("answer", answer);
+  return query;
 }
 
 /**
  * Updates the questions after a preview, which is a trial run of the import. The questions among the preview's
  * `problems` replace the unanswered ones. Answered questions stay, in their order. `read` has the preview's columns.
  */
-export function withAskedQuestions(inputs: ImportInputs, problems: readonly Finding[], read?: ColumnTable): ImportInputs {
+export function withAskedQuestions(
+  inputs: ImportInputs,
+  problems: readonly Finding[],
+  read?: ColumnTable,
+): ImportInputs {
   const table = problems.map(columnTableOf).find(Boolean) ?? read ?? inputs.table;
   const asked = problems.flatMap((problem) => {
     const [first] = answersOf(problem);

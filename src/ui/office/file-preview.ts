@@ -3,7 +3,14 @@
  * whenever the user changes a parameter or answers a question.
  */
 import { useRef, useState } from "preact/hooks";
-import { type ColumnTable, type Finding, type ImportInputs, queryOf, withAskedQuestions, withParameter } from "../model/file-choices.ts";
+import {
+  type ColumnTable,
+  type Finding,
+  type ImportInputs,
+  queryOf,
+  withAskedQuestions,
+  withParameter,
+} from "../model/file-choices.ts";
 import { type LoadState, useAsyncData } from "../shared/market-data.ts";
 import { RequestRefusedError, useOffice } from "./office.ts";
 
@@ -41,11 +48,9 @@ let latestUpload: Promise<unknown> = Promise.resolve();
  * `path` is the import route, and ends with `?` or `&`. If `requiredParameter` is given, no preview is requested until
  * the user has set that parameter.
  */
-export function useFilePreview<Plan extends { readonly problems: readonly Finding[]; readonly columnTable?: ColumnTable }>(
-  path: string,
-  file: Blob,
-  requiredParameter?: string,
-): FilePreview<Plan> {
+export function useFilePreview<
+  Plan extends { readonly problems: readonly Finding[]; readonly columnTable?: ColumnTable },
+>(path: string, file: Blob, requiredParameter?: string): FilePreview<Plan> {
   const { request } = useOffice();
   const [inputs, changeInputs] = useState<ImportInputs>({ parameters: [], questions: [] });
   const query = queryOf(inputs);
@@ -75,7 +80,8 @@ export function useFilePreview<Plan extends { readonly problems: readonly Findin
       },
     );
     // The market stops sending a question once it is answered. Keep the questions, so that answers can be changed.
-    if (!isOutdated()) changeInputs((current) => withAskedQuestions(current, result.problems, result.plan?.columnTable));
+    if (!isOutdated())
+      changeInputs((current) => withAskedQuestions(current, result.problems, result.plan?.columnTable));
     return result;
   });
   const set: FilePreview<Plan>["set"] = (...setting) =>

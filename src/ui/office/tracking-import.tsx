@@ -91,10 +91,11 @@ function TrackingFile({ file }: { readonly file: File }): JSX.Element {
     report(result)
   ) : (
     <>
-<ColumnMenus preview={preview} quantityLabel="Units shipped" />
-<ReviewedFile preview={preview} controls={controls}>
-      {report}
-    </ReviewedFile></>
+      <ColumnMenus preview={preview} quantityLabel="Units shipped" />
+      <ReviewedFile preview={preview} controls={controls}>
+        {report}
+      </ReviewedFile>
+    </>
   );
 }
 

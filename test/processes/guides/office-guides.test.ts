@@ -358,30 +358,34 @@ async function beginImport(staff: OfficeReader, job: string, csv: string): Promi
   await staff.upload(staff.page.getByLabel("File", { exact: true }), csv);
 }
 
-testGuide("files", async (staff, { api, signIn }) => {
-  await signIn("read", "stock");
-  await beginImport(staff, "Edit items", codeBlock("files", "name,sku"));
-  await staff.press("Import");
-  await staff.see("2 items added, 0 changed");
-  await beginImport(staff, "Edit items", codeBlock("files", "12.90"));
-  await staff.press("Import");
-  await staff.see("0 items added, 1 changed");
-  await staff.page.getByRole("row", { name: /Mug.*€12\.90/ }).waitFor();
+testGuide(
+  "files",
+  async (staff, { api, signIn }) => {
+    await signIn("read", "stock");
+    await beginImport(staff, "Edit items", codeBlock("files", "name,sku"));
+    await staff.press("Import");
+    await staff.see("2 items added, 0 changed");
+    await beginImport(staff, "Edit items", codeBlock("files", "12.90"));
+    await staff.press("Import");
+    await staff.see("0 items added, 1 changed");
+    await staff.page.getByRole("row", { name: /Mug.*€12\.90/ }).waitFor();
 
-  await beginImport(staff, "Receive a delivery", codeBlock("files", "Ship Qty"));
-  staff.turnTo("Receive a delivery");
-  await staff.enter("Name of the delivery", "Acme 142");
-  await staff.choose("Ship Qty", "Units delivered");
-  await staff.press("Import");
-  await staff.see("added 6 units");
-  assert.deepEqual(await staff.stock("Mug"), [staff.quote("26")]);
+    await beginImport(staff, "Receive a delivery", codeBlock("files", "Ship Qty"));
+    staff.turnTo("Receive a delivery");
+    await staff.enter("Name of the delivery", "Acme 142");
+    await staff.choose("Ship Qty", "Units delivered");
+    await staff.press("Import");
+    await staff.see("added 6 units");
+    assert.deepEqual(await staff.stock("Mug"), [staff.quote("26")]);
 
-  await api("/orders", twoMugs);
-  const stock = () => staff.stock("Mug", ["On hand", "Committed", "Available"]);
-  const before = await stock();
-  await beginImport(staff, "Count the stock", codeBlock("files", "Bin"));
-  await staff.press("Import");
-  await staff.see("1 changed");
-  staff.turnTo("Count the stock");
-  assert.deepEqual([before, await stock()], staff.figures());
-}, "");
+    await api("/orders", twoMugs);
+    const stock = () => staff.stock("Mug", ["On hand", "Committed", "Available"]);
+    const before = await stock();
+    await beginImport(staff, "Count the stock", codeBlock("files", "Bin"));
+    await staff.press("Import");
+    await staff.see("1 changed");
+    staff.turnTo("Count the stock");
+    assert.deepEqual([before, await stock()], staff.figures());
+  },
+  "",
+);

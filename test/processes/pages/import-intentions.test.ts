@@ -22,12 +22,19 @@ import { registerCleanup, startMarket } from "../market.test-support.ts";
 async function openShop(t: TestContext) {
   const definition = { name: "shop", resource: "stocks", currency: "EUR", items: [] };
   const market = await startMarket(t, { standalone: true, definition });
-  const { secret } = JSON.parse((await market.run("key", "add", "Marta", "--scope", "admin", "--json")).stdout);
+  const { secret } = JSON.parse(
+    (await market.run("key", "add", "Marta", "--scope", "admin", "--json")).stdout,
+  );
   return { market, secret: `${secret}`, shop: shopAt(market.url, secret) };
 }
 
 /** Draws each kind of file for one of the `jobs`, and each mishap. A standard run takes every third of them. */
-async function checkDraws(t: TestContext, shop: Shop, jobs: readonly Job[], carryOut: (attempt: Attempt) => Promise<void>) {
+async function checkDraws(
+  t: TestContext,
+  shop: Shop,
+  jobs: readonly Job[],
+  carryOut: (attempt: Attempt) => Promise<void>,
+) {
   const dice = new Dice(seededRandom(testSeed));
   const kinds = [...Object.keys(twistJobs), ...Object.keys(mishaps)];
   for (const [i, kind] of kinds.entries()) {
@@ -84,7 +91,11 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
   const untilReply = async (act: () => Promise<unknown>): Promise<void> => {
     const [reply] = await Promise.all([page.waitForResponse(/\/import\?/), act()]);
     await reply.finished();
-    await main.getByText(/^(Preview|Problems)$|^Answer each|to fulfill,|parcels? fulfilled/).or(page.getByRole("status").getByText(/added/)).first().waitFor();
+    await main
+      .getByText(/^(Preview|Problems)$|^Answer each|to fulfill,|parcels? fulfilled/)
+      .or(page.getByRole("status").getByText(/added/))
+      .first()
+      .waitFor();
   };
   await page.goto(`${url}/office#/${job === "track" ? "ship" : "import"}`);
   await page.reload();
@@ -119,7 +130,9 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
   if ((await button.count()) > 0) await Promise.all([page.waitForResponse(/dryRun=false/), button.click()]);
 }
 
-test("the office gets what the file's author meant, or changes nothing", { skip: skipWithoutChromium }, async (t) => {
+test("the office gets what the file's author meant, or changes nothing", {
+  skip: skipWithoutChromium,
+}, async (t) => {
   const { market, secret, shop } = await openShop(t);
   const browser = await launchChromium();
   registerCleanup(t, () => browser.close());
@@ -128,5 +141,7 @@ test("the office gets what the file's author meant, or changes nothing", { skip:
   await page.getByLabel("Your key").fill(secret);
   await page.keyboard.press("Enter");
   await page.getByRole("banner").getByText("Marta").waitFor();
-  await checkDraws(t, shop, ["edit", "receive", "count", "track"], (attempt) => importInOffice(page, market.url, attempt));
+  await checkDraws(t, shop, ["edit", "receive", "count", "track"], (attempt) =>
+    importInOffice(page, market.url, attempt),
+  );
 });

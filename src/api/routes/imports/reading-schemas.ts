@@ -22,7 +22,7 @@ export const sheetSchema = describe(
 const shownColumnSchema = reply(
   {
     number: describe("The column's position, counted from 1.", integer),
-    heading: string,
+    heading: describe("The column's heading. It is empty if the column has none.", string),
     cells: describe("The first filled cells, shortened.", array(string)),
   },
   {
@@ -37,8 +37,11 @@ export const columnTableSchema = describe(
   namedSchema(
     "ColumnTable",
     reply({
-      columns: array(shownColumnSchema),
-      fields: describe("The names that the parameter `column` takes in this job, besides `ignore`.", array(string)),
+      columns: describe("All columns of the file, from left to right.", array(shownColumnSchema)),
+      fields: describe(
+        "The names that the parameter `column` takes in this job, besides `ignore`.",
+        array(string),
+      ),
       missing: describe("In a question, the fields that still need a column.", array(string)),
     }),
   ),
