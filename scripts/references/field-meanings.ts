@@ -138,6 +138,7 @@ const meanings: Readonly<Record<string, string>> = {
   dryRun: "Whether the file was only checked.",
   added: "The number of new items.",
   "Imported.changed": "The number of changed items.",
+  columnTable: "Every column of the file, with its first cells and what it is read as.",
   unchanged: "The number of unchanged items.",
   problemCount: "The number of problems.",
   warningCount: "The number of warnings.",

@@ -2011,9 +2011,11 @@ export interface components {
         };
         /** @description How each column is read. The question `which-columns` has the same form in its `facts`. */
         readonly ColumnTable: {
+            /** @description All columns of the file, from left to right. */
             readonly columns: readonly {
                 /** @description The column's position, counted from 1. */
                 readonly number: number;
+                /** @description The column's heading. It is empty if the column has none. */
                 readonly heading: string;
                 /** @description The first filled cells, shortened. */
                 readonly cells: readonly string[];

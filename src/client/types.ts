@@ -440,7 +440,7 @@ export interface ImportOptions {
 }
 
 /** How a tracking table is imported. */
-export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns">;
+export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns" | "encoding">;
 
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;

@@ -107,7 +107,7 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
   },
   "headings that nobody knows"({ headings }, dice) {
     headings
-      .set("key", dice.pick(["Kode", "Varenr", "Reference"]))
+      .set("key", dice.pick(["Kode", "Varenr", "Ihr Zeichen"]))
       .set("value", dice.pick(["Zahl", "Wartość", "Wert B"]));
   },
   "a second column of integers"({ headings, rows }, dice, job) {

@@ -93,11 +93,11 @@ export async function openMarket(shop: Shop, dice: Dice, hasNumericSkus: boolean
 
 /** Asserts that the market has the items and parcels of `books`, and no further item. */
 export async function assertMarket({ ok }: Shop, books: Books, context = ""): Promise<void> {
-  const listed: Item[] = await ok("GET /stocks?limit=1000");
+  const listed: (Item & { quantity: number })[] = await ok("GET /stocks?limit=1000");
   // The test market begins with items of its own, which no file names.
   const drawn = listed.slice(listed.findIndex(({ name }) => name === books.items[0]?.name));
-  const items = drawn.map(({ name, sku, priceMinor, onHand }, i) => ({
-    ...{ sku: sku ?? "", priceMinor, onHand },
+  const items = drawn.map(({ name, sku, priceMinor, onHand, quantity }, i) => ({
+    ...{ sku: sku ?? "", priceMinor, onHand: onHand ?? quantity },
     name: books.items[i]?.name === "" ? "" : name,
     size: books.items[i]?.size ?? "",
   }));

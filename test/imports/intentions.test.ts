@@ -142,6 +142,16 @@ for (const [name, mishap] of Object.entries(mishaps))
       await carryOut(draw, await mishap(draw.shop, draw.dice, draw.books));
     }));
 
+test("track: a table in a regional code page ships its parcels once its encoding is named", (t) =>
+  forDraws(t, async (draw) => {
+    const drawn = drawFile(draw.dice, "track", draw.books, new Set());
+    const rows = drawn.meant.orders.flatMap(({ number, parcels }) =>
+      parcels.map((one) => `${number};${one};Müller`),
+    );
+    const bytes = Buffer.from(["order;tracking;Empfänger", ...rows].join("\n"), "latin1");
+    await carryOut(draw, { ...drawn, bytes, truths: ["encoding=windows-1252"] });
+  }));
+
 test("count: a number typed under `on hand` in Bazaar's export of items becomes the units on the shelf", (t) =>
   forDraws(t, async (draw) => {
     const { shop, dice, books } = draw;

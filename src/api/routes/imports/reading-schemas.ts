@@ -32,10 +32,10 @@ const shownColumnSchema = reply(
   },
 );
 
-export const columnTableSchema = describe(
-  "How each column is read. The question `which-columns` has the same form in its `facts`.",
-  namedSchema(
-    "ColumnTable",
+export const columnTableSchema = namedSchema(
+  "ColumnTable",
+  describe(
+    "How each column is read. The question `which-columns` has the same form in its `facts`.",
     reply({
       columns: describe("All columns of the file, from left to right.", array(shownColumnSchema)),
       fields: describe(

@@ -38,7 +38,7 @@ import { parcelFields } from "../../imports/interpret/parcels/parcel-columns.ts"
 import { parcelRowsMax } from "../../imports/interpret/parcels/parcel-file.ts";
 import { notImportedProblem } from "../../imports/submit/import-submission.ts";
 import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
-import { columnParameter, questionParameters } from "../imports/import-parameters.ts";
+import { columnParameter, importOptions, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
 import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
@@ -236,6 +236,7 @@ export const api = featureApi({
           queryBoolean,
         ),
         column: columnParameter(parcelFields, "tracking", "Consignment Number"),
+        encoding: importOptions.encoding,
         ...questionParameters,
       },
       unreadBody: tableBody("order,tracking\n0,DHL 0034\n"),

@@ -39,6 +39,7 @@ export type ImportCall = Call<
     readonly ask?: boolean;
     readonly answer?: Answers;
     readonly column?: ColumnAnswers<ParcelField>;
+    readonly encoding?: string;
   }
 >;
 

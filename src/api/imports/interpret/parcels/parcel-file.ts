@@ -68,8 +68,12 @@ export async function readParcelFile(
   file: Uint8Array,
   job: Job,
   answers: ColumnAnswers<ParcelField> = new Map(),
+  chosenEncoding?: string,
 ): Promise<ParcelFile | Finding[]> {
-  const found = await findTable(file, parcelTables(job, answers), { job });
+  const found = await findTable(file, parcelTables(job, answers), {
+    job,
+    ...(chosenEncoding && { encoding: chosenEncoding }),
+  });
   if (found instanceof Finding) return [found];
   const { encoding, header, sheet } = found;
   const named = findNamedColumns(answers, header.headings, parcelFields);
