@@ -87,14 +87,14 @@ function receiveOnTerminal(data: string, words: readonly string[]) {
 }
 
 test(
-  "`receive` asks a person on a terminal about an unknown unit, and only warns a script",
+  "`receive` asks about an unknown unit on a terminal and in a script",
   needsTerminal,
   async () => {
     await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
     const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
     const onTerminal = (...more: readonly string[]) =>
       receiveOnTerminal(sharedMarket().data, [...words, ...more]);
-    assert.match(await runSubcommand("receive", ...words), /^warning: .*Tray/m);
+    assert.match((await sharedMarket().run("receive", ...words)).stderr, /--answer .unit=confirm/);
     const asked = onTerminal();
     const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
     assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
