@@ -1,6 +1,6 @@
 /** The rows of the results table: typical shop workloads, on Bazaar and on its alternatives. */
 import type { HeadlineRow } from "./headline-table.ts";
-import { baseVersion, shopSystems } from "./scenarios.ts";
+import { baseOnEngines, baseVersion, shopSystems } from "./scenarios.ts";
 import type { BenchmarkSystem } from "./servers.ts";
 
 const { ours, standalone, warmed, noCache, onEtcd, onPostgres, million } = shopSystems;
@@ -52,6 +52,18 @@ export const allRows: readonly HeadlineRow[] = [
   rateRow("in-batches", "orders in batches of 1,000", "bulk-batches", ours, sqlite),
   rateRow("traced", "checkouts, 1 % traced", "traced-holds", shopSystems.traced, shopSystems.closed),
   rateRow("etcd", "orders, log on etcd", "shop-orders", onEtcd, ours),
+  ...(baseOnEngines
+    ? [
+        rateRow("etcd-base", "orders, log on etcd", "shop-orders", onEtcd, baseOnEngines.etcd),
+        rateRow(
+          "postgres-log-base",
+          "orders, log on PostgreSQL",
+          "shop-orders",
+          onPostgres,
+          baseOnEngines.postgres,
+        ),
+      ]
+    : []),
   { ...rateRow("cold", "the first 2 s, of the warm rate", "shop-cold", ours, ours), peerWork: "shop-warm" },
   { ...rateRow("warmed", "the same after a warm-up", "shop-cold", warmed, warmed), peerWork: "shop-warm" },
   {

@@ -90,6 +90,12 @@ const shopWithKeys = (name: string, options: MarketOptions): BenchmarkSystem =>
 const startDurablePostgres = (): Promise<EngineServers> => startPostgres(true);
 
 export const baseVersion = baseOptions && openShop("base version", baseOptions);
+const openBaseShop = (name: string, options: MarketOptions): BenchmarkSystem =>
+  openShop(name, { ...options, ...baseOptions });
+export const baseOnEngines = baseOptions && {
+  etcd: bazaarWithExternalLog("base version, log on etcd", startEtcd, openBaseShop),
+  postgres: bazaarWithExternalLog("base version, log on PostgreSQL", startDurablePostgres, openBaseShop),
+};
 
 /** The Bazaar configurations and the baseline databases that the main results table compares. */
 export const shopSystems = {
@@ -125,6 +131,7 @@ const orderingBazaars = [
   shopSystems.standalone,
   shopSystems.onEtcd,
   shopSystems.onPostgres,
+  ...Object.values(baseOnEngines ?? {}),
 ];
 
 const secondary = (...systems: readonly BenchmarkSystem[]): readonly BenchmarkSystem[] =>
@@ -187,6 +194,7 @@ export const benchmarkGroups: readonly BenchmarkGroup[] = [
       shopSystems.redis,
       ...replicatedBazaars,
       ...secondary(shopSystems.onPostgres, shopSystems.onEtcd, shopSystems.postgres),
+      ...secondary(...Object.values(baseOnEngines ?? {})),
       ...secondary(shopSystems.singleRedis, shopSystems.standalone, shopSystems.sqlite),
     ],
     roundsShare: 0.75,

@@ -13,7 +13,7 @@ import type { ClientReport, FailureKind } from "./sample.ts";
 
 export interface Target {
   readonly kind: "bazaar" | "asterix" | "etcd";
-  /** The client moves to the next URL after a failure. */
+  /** A connection moves to the next URL after a failure. Bazaar's connections are spread over the URLs. */
   readonly urls: readonly string[];
 }
 
@@ -93,9 +93,9 @@ async function runTask({ target, orders, reads }: ClientTask): Promise<ClientRep
   process.once("message", () => {
     stoppedAt = now();
   });
-  const runConnection = async (isOrdering: boolean, pauseMs: number): Promise<void> => {
+  const runConnection = async (isOrdering: boolean, pauseMs: number, index: number): Promise<void> => {
     const agent = new Agent({ keepAlive: true });
-    let [urlIndex, answeredAt] = [0, 0];
+    let [urlIndex, answeredAt] = [target.kind === "bazaar" ? index : 0, 0];
     while (answeredAt < stoppedAt && now() < stoppedAt + lastAnswerWithinMs) {
       const [item, id] = [`item ${1 + Math.floor(Math.random() * itemCount)}`, randomUUID()];
       const url = target.urls[urlIndex % target.urls.length] ?? "";
@@ -113,7 +113,7 @@ async function runTask({ target, orders, reads }: ClientTask): Promise<ClientRep
     agent.destroy();
   };
   const runAll = (isOrdering: boolean, { connections, pauseMs }: Pace): Promise<void>[] =>
-    Array.from({ length: connections }, () => runConnection(isOrdering, pauseMs));
+    Array.from({ length: connections }, (_, i) => runConnection(isOrdering, pauseMs, i));
   await Promise.all([...runAll(true, orders), ...runAll(false, reads)]);
   return { answers, failures };
 }

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import { Market, type MarketOptions, type ProcessRow } from "../../lab/harness/market.ts";
 import type { Timeline } from "../../lab/harness/timeline.ts";
-import { unreachable } from "../../src/lib/assert.ts";
 import { EventClock, monotonicMs } from "../../src/processes/supervisor/children/event-clock.ts";
 import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import { marketDefinition } from "../servers.ts";
@@ -22,8 +21,35 @@ const handBackWindowMs = raftTimes.transferCooldownMs + 2_500;
 const handBackMarginMs = 4_000;
 
 const clock = new EventClock();
-const now = (): number => clock.unixMs(monotonicMs());
-const sleepUntil = (at: number): Promise<void> => sleep(Math.max(0, at - now()));
+export const now = (): number => clock.unixMs(monotonicMs());
+export const sleepUntil = (at: number): Promise<void> => sleep(Math.max(0, at - now()));
+
+export const definition = { ...marketDefinition(itemCount), sides: ["buy", "sell"] };
+
+/** Sends the signal, and resolves when the supervisor has started the victim again. */
+export async function restartProcess(
+  market: Market,
+  signal: NodeJS.Signals,
+  victim: ProcessRow,
+): Promise<void> {
+  const timeline = await market.watch();
+  const exited = timeline.next(victim.name, "process-exited");
+  const ready = timeline.next(victim.name, "process-ready");
+  market.signal(signal, [victim]);
+  // Skip the supervisor's backoff, so that every fault is like a first one, after which the restart is immediate.
+  // The supervisor refuses the request if the backoff has already ended.
+  if ((await exited).restartInMs !== 0) await market.start(victim.name).catch(() => undefined);
+  await ready;
+}
+
+export async function exportReferences({ url }: Market): Promise<readonly string[]> {
+  const { status, body } = await call(`${url}/orders?format=csv`, { answerWithinMs: 120_000 });
+  if (status !== 200) throw new Error(`the export of the orders was answered ${status}: ${body}`);
+  // No cell of these orders contains a comma or a line break.
+  const [head = "", ...rows] = body.trimEnd().split(/\r?\n/);
+  const column = head.split(",").indexOf("reference");
+  return rows.map((row) => row.split(",")[column] ?? "");
+}
 
 export class MarketSystem implements FailoverSystem {
   readonly target: Target;
@@ -41,7 +67,7 @@ export class MarketSystem implements FailoverSystem {
 
   static async start(kind: "bazaar" | "asterix", options: MarketOptions = {}): Promise<MarketSystem> {
     const market = await Market.start({
-      definition: { ...marketDefinition(itemCount), sides: ["buy", "sell"] },
+      definition,
       words: kind === "asterix" ? ["--protocol", "asterix", "--exact"] : [],
       ...options,
     });
@@ -91,34 +117,18 @@ export class MarketSystem implements FailoverSystem {
         this.#market.signal("SIGCONT", [victim]);
         return;
       case "stopped":
-        return await this.#restart("SIGTERM", victim);
+        return await restartProcess(this.#market, "SIGTERM", victim);
       case "killed":
       case "frontend":
       case "hand-back":
-        return await this.#restart("SIGKILL", victim);
+        return await restartProcess(this.#market, "SIGKILL", victim);
       default:
-        return unreachable(fault);
+        throw new Error(`the fault ${fault} needs several hosts`);
     }
   }
 
-  async #restart(signal: NodeJS.Signals, victim: ProcessRow): Promise<void> {
-    const exited = this.#timeline.next(victim.name, "process-exited");
-    const ready = this.#timeline.next(victim.name, "process-ready");
-    this.#market.signal(signal, [victim]);
-    // Skip the supervisor's backoff, so that every fault is like a first one, after which the restart is immediate.
-    // The supervisor refuses the request if the backoff has already ended.
-    if ((await exited).restartInMs !== 0) await this.#market.start(victim.name).catch(() => undefined);
-    await ready;
-  }
-
   async storedIds(): Promise<readonly string[] | undefined> {
-    if (!this.#isRaft) return undefined;
-    const { status, body } = await call(`${this.#market.url}/orders?format=csv`, { answerWithinMs: 120_000 });
-    if (status !== 200) throw new Error(`the export of the orders was answered ${status}: ${body}`);
-    // No cell of these orders contains a comma or a line break.
-    const [head = "", ...rows] = body.trimEnd().split(/\r?\n/);
-    const column = head.split(",").indexOf("reference");
-    return rows.map((row) => row.split(",")[column] ?? "");
+    return this.#isRaft ? await exportReferences(this.#market) : undefined;
   }
 
   close(): Promise<void> {

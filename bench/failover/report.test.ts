@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { baseName, gapTable, ownName, phaseTable, type Row } from "./report.ts";
+import { baseName, gapTable, hostsTable, ownName, phaseTable, type Row } from "./report.ts";
 
 const row = (load: Row["load"], system: string, gaps: readonly number[]): Row => ({
+  log: "embedded",
   load,
   fault: "killed",
   system,
@@ -37,4 +38,10 @@ test("a row is compared with the base version under the same load, and sums its 
 
 test("the profile has the median of each phase", () => {
   assert.deepEqual(phaseTable(rows).rows[1]?.slice(2), ["3", "1.0", "2.0", "3.0", "4.0", "40.0"]);
+});
+
+test("on three hosts, a row is compared with the base version on the same log", () => {
+  const onEtcd = [row("loaded", ownName, [100]), row("loaded", baseName, [1_000])];
+  const table = hostsTable([...rows, ...onEtcd.map((each): Row => ({ ...each, log: "etcd" }))]);
+  assert.deepEqual(table.rows[3]?.slice(5, 8), ["100", "100", "0.100"]);
 });

@@ -2,11 +2,12 @@
 import { formatInteger, formatSignificant, median, percentile } from "../numbers.ts";
 import type { Table } from "../report.ts";
 import { type FailureKind, phaseNames, type Sample } from "./sample.ts";
-import { type Fault, faults } from "./system.ts";
+import { type Fault, faults, type Log, logs } from "./system.ts";
 
 export const [ownName, baseName] = ["this checkout", "base version"];
 
 export interface Row {
+  readonly log: Log;
   readonly load: "idle" | "loaded";
   readonly fault: Fault;
   readonly system: string;
@@ -21,18 +22,25 @@ function formatFailures(failures: readonly FailureKind[]): string {
   return counts.join(", ") || "0";
 }
 
+function ratioToBase(row: Row, rows: readonly Row[]): string {
+  const base = rows.find(
+    ({ log, load, fault, system }) =>
+      log === row.log && load === row.load && fault === row.fault && system === baseName,
+  );
+  return base === undefined || base === row
+    ? ""
+    : formatSignificant(median(gapsOf(row)) / median(gapsOf(base)));
+}
+
 export function gapTable(rows: readonly Row[]): Table {
   const cellsOf = (row: Row): string[] => {
     const { load, fault, system, samples } = row;
-    const base = rows.find(
-      (other) => other.load === load && other.fault === fault && other.system === baseName,
-    );
     const handBacks = samples.flatMap((sample) => sample.handBacks ?? []);
     const loadRate = median(samples.map((sample) => sample.loadOrdersPerSecond));
     return [
       ...[load, faults[fault].title, system, `${samples.length}`],
       ...[median(gapsOf(row)), percentile(gapsOf(row), 0.99)].map(formatInteger),
-      base === undefined || base === row ? "" : formatSignificant(median(gapsOf(row)) / median(gapsOf(base))),
+      ratioToBase(row, rows),
       handBacks.length === 0 ? "" : `${handBacks.reduce((sum, count) => sum + count)}`,
       formatFailures(samples.flatMap((sample) => sample.clientFailures)),
       load === "idle" ? "" : formatFailures(samples.flatMap((sample) => sample.loadFailures)),
@@ -65,5 +73,32 @@ export function phaseTable(rows: readonly Row[]): Table {
     }),
     caption:
       "Medians of each phase, from the kill on. Clocks of different processes agree within about 1 ms.",
+  };
+}
+
+export function hostsTable(rows: readonly Row[]): Table {
+  const cellsOf = (row: Row): string[] => {
+    const { log, load, fault, system, samples } = row;
+    const takeOvers = samples.flatMap(({ takeOver }) => takeOver ?? []);
+    const phases = [takeOvers.map((each) => each.untilLeaderMs), takeOvers.map((each) => each.untilAnswerMs)];
+    return [
+      ...[logs[log].title, load, faults[fault].title, system, `${samples.length}`],
+      ...[median(gapsOf(row)), Math.max(...gapsOf(row))].map(formatInteger),
+      ratioToBase(row, rows),
+      ...phases.map((times) => formatInteger(median(times))),
+      `${takeOvers.reduce((sum, { terms }) => sum + terms, 0)}`,
+      formatFailures(samples.flatMap((sample) => [...sample.clientFailures, ...sample.loadFailures])),
+    ];
+  };
+  return {
+    title: "Gaps on three hosts, in ms",
+    head: [
+      ...["log", "market", "fault", "system", "n", "p50", "max", "p50 of base's"],
+      ...["→ new leader", "→ first answer", "take-overs", "failed"],
+    ],
+    rows: rows.map(cellsOf),
+    caption:
+      "The two phases are medians, from the last answer before the take-over. Take-overs and failed requests are totals.\n" +
+      "The clients use every host that survives the fault. The measuring client orders at a host that does not lead.",
   };
 }

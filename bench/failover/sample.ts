@@ -17,7 +17,7 @@ export interface FaultWindow {
   readonly to: number;
   /** The process that the fault struck. */
   readonly victim?: string;
-  /** The market's events in this period. Undefined for a system without Raft events. */
+  /** The market's events in this period. Undefined for a system that is not Bazaar. */
   readonly events?: readonly TimelineEvent[] | undefined;
 }
 
@@ -32,6 +32,34 @@ export interface Sample {
   readonly handBacks: number | undefined;
   /** The duration of each of `phaseNames`, if the window has a whole election. */
   readonly phasesMs: readonly number[] | undefined;
+  readonly takeOver?: TakeOver | undefined;
+}
+
+/** The time between the two answers around a window's first new leader, split where that leader began. */
+interface TakeOver {
+  readonly untilLeaderMs: number;
+  readonly untilAnswerMs: number;
+  /** The number of terms that had a new leader in the window. */
+  readonly terms: number;
+}
+
+export const isElection = ({ event }: TimelineEvent): boolean =>
+  event.kind === "state-changed" && event.state === "leader";
+
+export function splitAtTakeOver(
+  answeredAt: readonly number[],
+  { events = [] }: FaultWindow,
+): TakeOver | undefined {
+  const elections = events.filter(isElection);
+  const electedAt = elections[0]?.at ?? Number.NaN;
+  const [before, after] = [
+    answeredAt.findLast((at) => at <= electedAt),
+    answeredAt.find((at) => at > electedAt),
+  ];
+  if (before === undefined || after === undefined) return undefined;
+  // Several hosts report the same event.
+  const terms = new Set(elections.map(({ event }) => "term" in event && event.term)).size;
+  return { untilLeaderMs: electedAt - before, untilAnswerMs: after - electedAt, terms };
 }
 
 /** The longest time between two answers that overlaps the window. It is infinite if an end of the window has no answer beyond it. */
@@ -94,6 +122,7 @@ export function buildSample(
     loadOrdersPerSecond: (loadOrders * 1_000) / (to - from),
     handBacks: countHandBacks(window),
     phasesMs: splitIntoPhases(answeredAt, window),
+    takeOver: splitAtTakeOver(answeredAt, window),
   };
 }
 
