@@ -8,6 +8,8 @@ import type { Market } from "../../../lab/harness/market.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import type { DoctorReport } from "../../../src/cli/diagnosis/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { openEngine } from "../../../src/replication/external/open-engine.ts";
+import type { LogRecord } from "../../../src/replication/external/port/engine.ts";
 import { joinMarket, readMarketSecret, startFirstHost } from "../hosts.test-support.ts";
 import { isFullDepth, registerCleanup, runSuccessfully, startMarket } from "../market.test-support.ts";
 
@@ -40,7 +42,7 @@ async function startSingleEtcd(t: TestContext): Promise<string> {
   return `etcd://${endpoint?.host}:${endpoint?.port}`;
 }
 
-test("on three hosts under load, no order fails while the leader's host is drained and stopped", {
+test("on three hosts under load, no order fails while the leader's host is drained and stopped, and a host that stops without a drain names a successor", {
   skip,
 }, async (t) => {
   const url = await startSingleEtcd(t);
@@ -96,6 +98,22 @@ test("on three hosts under load, no order fails while the leader's host is drain
   assert.deepEqual(new Set(outcomes), new Set([200]));
   const { leader } = await b.status();
   assert.equal((await b.process(leader ?? "")).orders, outcomes.length);
+
+  const engine = openEngine(url);
+  registerCleanup(t, () => engine.close());
+  const records: LogRecord[] = [];
+  const endWatch = engine.watch((record) => records.push(record));
+  registerCleanup(t, endWatch);
+  const { leader: leaderId, term } = await eventually("a leader's record", () =>
+    records.findLast((record) => record.leader !== undefined),
+  );
+  const isOnB = (await b.processes("order")).some(({ id, host }) => id === leaderId && host === undefined);
+  const [stopping, remaining] = isOnB ? [b, c] : [c, b];
+  await stopping.stop();
+  const next = await eventually("the next leader", () => records.find((record) => record.term > term));
+  const last = records.findLast((record) => record.term === term);
+  assert.deepEqual([last?.leader, last?.successor], [undefined, next.leader]);
+  assert.equal(await placeOrderStatus(remaining), 200);
 });
 
 if (isFullDepth) {
