@@ -4,7 +4,7 @@
  */
 import { list, type Parser } from "./fields.ts";
 import * as generated from "./parsers.generated.ts";
-import type { Access, Actor, ApiKey } from "./types.ts";
+import type { Access, ApiKey } from "./types.ts";
 
 export const parseKey: Parser<ApiKey> = generated.parseKey;
 
@@ -13,5 +13,3 @@ export function parseKeys(value: unknown): ApiKey[] {
 }
 
 export const parseAccess: Parser<Access> = generated.parseAccess;
-
-export const parseActor: Parser<Actor> = generated.parseActor;

@@ -18,10 +18,6 @@ import * as generated from "./parsers.generated.ts";
 import type { LiveStock } from "./sale-types.ts";
 import type { Product, StockLocation, Transfer } from "./types.ts";
 
-export const lineStockFields = generated.optionalOfOrderLine;
-
-export const itemStockFields = generated.optionalOfItem;
-
 export const parseItemDefaults: Parser<ItemDefaults> = generated.parseItemDefaults;
 
 export const parseProduct: Parser<Product> = generated.parseProduct;

@@ -28,7 +28,6 @@ import type {
   Item,
   Leader,
   Order,
-  OrderReturn,
   Placed,
   Refused,
   Webhook,
@@ -65,11 +64,6 @@ export const parseItem: Parser<Item> = generated.parseItem;
 
 export function parseItems(value: unknown): Item[] {
   return list(value, "the list of items").map(parseItem);
-}
-
-export function parseReturned(returned: Fields): Omit<OrderReturn, "at"> {
-  const { at: _, ...undated } = generated.parseOrderReturn({ ...returned, at: "" });
-  return undated;
 }
 
 export const parseOrder: Parser<Order> = generated.parseOrder;

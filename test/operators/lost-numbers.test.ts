@@ -50,7 +50,11 @@ class Shop {
 
   async #run<T>(act: (office: BoxOffice) => Promise<T>): Promise<T> {
     const office = await BoxOffice.open(this.data);
-    return await act(office).finally(() => office.close());
+    try {
+      return await act(office);
+    } finally {
+      await office.close();
+    }
   }
 
   newPath(): string {
