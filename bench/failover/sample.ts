@@ -46,10 +46,7 @@ interface TakeOver {
 export const isElection = ({ event }: TimelineEvent): boolean =>
   event.kind === "state-changed" && event.state === "leader";
 
-export function splitAtTakeOver(
-  answeredAt: readonly number[],
-  { events = [] }: FaultWindow,
-): TakeOver | undefined {
+function splitAtTakeOver(answeredAt: readonly number[], { events = [] }: FaultWindow): TakeOver | undefined {
   const elections = events.filter(isElection);
   const electedAt = elections[0]?.at ?? Number.NaN;
   const [before, after] = [
