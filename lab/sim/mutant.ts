@@ -29,7 +29,7 @@ export interface Mutant extends SourceEdit {
    * while the front-end that forwarded the order is still waiting for the result.
    */
   readonly needsOvertakenOrders?: true;
-  /** Set if this bug shows only if a leader is deposed while its leases are valid (faults/failover-faults.ts). */
+  /** Set if this bug shows only if a leader is deposed while its leases are valid (the theme `failovers`). */
   readonly needsFailovers?: true;
   /** Set if this bug shows only in simulated runs that include a shop that ships its orders. */
   readonly needsShipping?: true;

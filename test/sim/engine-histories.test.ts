@@ -1,3 +1,4 @@
+import { situations } from "../../lab/sim/world/coverage.ts";
 import { isFullDepth, testSimulatedHistories } from "./histories.test-support.ts";
 
 testSimulatedHistories({
@@ -7,6 +8,6 @@ testSimulatedHistories({
   seconds: isFullDepth ? 30 : 20,
   reaches: [
     "all hosts lost their disks",
-    ...(isFullDepth ? ["a replica was restored from the archive"] : []),
+    ...(isFullDepth ? ["a replica was restored from the archive", ...situations.engineFailovers] : []),
   ],
 });

@@ -7,6 +7,7 @@ import type { Input } from "../../../src/replication/raft/effect.ts";
 import { leaseTimes, longestLeaseMs } from "../../../src/replication/raft/lease-times.ts";
 import type { Raft } from "../../../src/replication/raft/raft.ts";
 import type { Machine } from "../machines/machine.ts";
+import type { Schedule } from "../machines/schedule.ts";
 import { awaitedHolders, isChangingMembers } from "../world/failover-observer.ts";
 import type { Fault, Nemesis, SimulatedSystem } from "./nemesis.ts";
 
@@ -26,6 +27,21 @@ type Trigger = (leader: Machine, raft: Raft, input: Input) => boolean;
 
 const leaseEndsAfterMs = longestLeaseMs(leaseTimes.leaseMs);
 const successorsMax = 4;
+
+/** Returns a fault that targets the leader. It does nothing unless exactly one replica believes that it leads. */
+export function onLeader(strike: Fault): Fault {
+  return (nemesis) => {
+    const [leader, rival] = nemesis.system.replicas.filter(({ leads }) => leads);
+    if (leader !== undefined && rival === undefined) strike(nemesis, leader.machine);
+  };
+}
+
+/** Draws some holders. Of several, one is always left out, so that clients can order through it. */
+export function drawHolders(schedule: Schedule, all: readonly Machine[]): readonly Machine[] {
+  const holders = [...all];
+  if (holders.length > 1) holders.splice(schedule.between(0, holders.length - 1), 1);
+  return holders.filter((_, i) => i === 0 || schedule.chance(0.5));
+}
 
 export class FailoverFaults {
   readonly #system: SimulatedSystem;
@@ -47,7 +63,7 @@ export class FailoverFaults {
 
   readonly kinds = {
     /** Gives some followers a false hint. No link is cut, so the leader connects again. */
-    "reset leader's connections": this.#onLeader((_, leader) => {
+    "reset leader's connections": onLeader((_, leader) => {
       const { schedule } = this.#system;
       for (const follower of this.#replicasExcept(leader))
         if (schedule.chance(0.7)) this.#reset(leader, follower);
@@ -57,14 +73,14 @@ export class FailoverFaults {
      * Cuts holders off with the leader, so that they cannot surrender. Sometimes they restart at that moment, and ask
      * for a lease under an id that no confirmed round has named.
      */
-    "strand holders": this.#onLeader((nemesis, leader) => {
+    "strand holders": onLeader((nemesis, leader) => {
       const stranded = this.#drawHolders();
       if (this.#system.schedule.chance(0.4)) for (const holder of stranded) nemesis.kill(holder, 0);
       this.#depose(nemesis, leader, stranded);
     }),
 
     /** Lets all holders surrender to the successor. Then some lose it, and can reach only the former leader. */
-    "return after surrender": this.#onLeader((nemesis, leader) => {
+    "return after surrender": onLeader((nemesis, leader) => {
       const { network, coverage } = this.#system;
       const returning = this.#drawHolders();
       this.#depose(nemesis, leader, [], returning);
@@ -82,7 +98,7 @@ export class FailoverFaults {
     }),
 
     /** Only voters know of the stranded holders. Their messages are late, so that a replica that does not know wins. */
-    "hide roster from winner": this.#onLeader((nemesis, leader) => {
+    "hide roster from winner": onLeader((nemesis, leader) => {
       const { schedule, network } = this.#system;
       this.#deposeAfterHidingRoster(nemesis, leader, (informed, uninformed) =>
         network.delayLink(schedule.pick(informed), schedule.pick(uninformed), schedule.random() * 100),
@@ -90,7 +106,7 @@ export class FailoverFaults {
     }),
 
     /** The only followers that know of the stranded holders restart just before they vote. */
-    "restart informed voters": this.#onLeader((nemesis, leader) => {
+    "restart informed voters": onLeader((nemesis, leader) => {
       const { schedule, coverage } = this.#system;
       this.#deposeAfterHidingRoster(nemesis, leader, (informed) => {
         coverage.reached("the followers that knew the holders restarted before an election");
@@ -99,7 +115,7 @@ export class FailoverFaults {
     }),
 
     /** Causes several elections while the leases of the first leader last. */
-    "depose successors": this.#onLeader((nemesis, leader) => {
+    "depose successors": onLeader((nemesis, leader) => {
       const stranded = this.#drawHolders();
       this.#depose(nemesis, leader, stranded);
       this.#deposeSuccessors(nemesis, stranded, this.#system.schedule.between(1, successorsMax));
@@ -117,24 +133,12 @@ export class FailoverFaults {
     },
   } satisfies Record<string, Fault>;
 
-  /** Returns a fault that targets the leader. It does nothing unless exactly one replica believes that it leads. */
-  #onLeader(strike: Fault): Fault {
-    return (nemesis) => {
-      const [leader, rival] = this.#system.replicas.filter(({ leads }) => leads);
-      if (leader !== undefined && rival === undefined) strike(nemesis, leader.machine);
-    };
-  }
-
   #replicasExcept(leader: Machine): Machine[] {
     return this.#system.replicas.map(({ machine }) => machine).filter((machine) => machine !== leader);
   }
 
-  /** Draws some holders. Of several, one is always left out, so that clients can order through it. */
   #drawHolders(): readonly Machine[] {
-    const { schedule } = this.#system;
-    const holders = [...this.#host.holders];
-    if (holders.length > 1) holders.splice(schedule.between(0, holders.length - 1), 1);
-    return holders.filter((_, i) => i === 0 || schedule.chance(0.5));
+    return drawHolders(this.#system.schedule, this.#host.holders);
   }
 
   #reset(leader: Machine, follower: Machine): void {

@@ -2,6 +2,7 @@
  * A client that looks for stale reads while the leader changes. The ordinary shoppers seldom read the right item at the
  * right front-end in the fraction of a second for which a former leader's lease lasts.
  */
+import { engineTimes } from "../../../src/replication/external/port/engine-times.ts";
 import { leaseTimes } from "../../../src/replication/raft/lease-times.ts";
 import type { Clients } from "./clients.ts";
 import { singleItemOrder } from "./order-requests.ts";
@@ -15,6 +16,7 @@ export async function readDuringFailover(
   clients: Clients,
   shoppers: Shoppers,
   orderPort: number,
+  hasEngine: boolean,
 ): Promise<void> {
   const { schedule, http, ports, items } = clients;
   if (clients.isStopped || clients.isBusy) return;
@@ -24,7 +26,8 @@ export async function readDuringFailover(
     for (const port of ports) if (port !== orderPort) void readItem(clients, client, port, name);
   };
   void shoppers.placeOrder(orderPort, singleItemOrder(name, schedule.pick(["buy", "sell"] as const), 1));
-  for (let ms = 0; ms < leaseTimes.leaseMs && !clients.isStopped; ms += readEveryMs) {
+  const { leaseMs } = hasEngine ? engineTimes : leaseTimes;
+  for (let ms = 0; ms < leaseMs && !clients.isStopped; ms += readEveryMs) {
     read();
     await http.wait(readEveryMs);
   }

@@ -4,14 +4,20 @@
  * at critical moments.
  */
 
+import { present } from "../../../src/lib/assert.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 import { commonFaults } from "../faults/common-faults.ts";
+import type { EngineFailoverFaults } from "../faults/engine-failover-faults.ts";
 import type { FailoverFaults } from "../faults/failover-faults.ts";
-import type { FaultProfile } from "../faults/nemesis.ts";
+import type { Fault, FaultProfile } from "../faults/nemesis.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { MarketFaults } from "./market-faults.ts";
 
-type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"] | keyof FailoverFaults["kinds"];
+type FaultKind =
+  | keyof typeof commonFaults
+  | keyof MarketFaults["kinds"]
+  | keyof FailoverFaults["kinds"]
+  | keyof EngineFailoverFaults["kinds"];
 
 /** The settings for a group of related faults. Where a field is a list, each simulated run picks one of its values. */
 interface FaultTheme {
@@ -105,6 +111,12 @@ const faultWeights: Readonly<Record<FaultKind, Partial<Record<keyof typeof fault
   "restart informed voters": { failovers: 2 },
   "depose successors": { elections: 1, failovers: 2 },
   "depose amid a change": { elections: 1, failovers: 1 },
+  "kill leader's host": { elections: 1, failovers: 2 },
+  "stop leader's host": { transfers: 2, failovers: 3 },
+  "strand a new holder": { failovers: 2 },
+  "delay a surrender": { failovers: 2 },
+  "hide records from successor": { failovers: 2 },
+  "confirm a write late": { time: 1, failovers: 1 },
 };
 
 /** These faults apply only if the log is kept in etcd or PostgreSQL. */
@@ -114,7 +126,7 @@ const themeChance = 0.7;
 const failoverShare = 0.15;
 const failoverSalt = 0x66_61696c;
 
-/** Whether the run with this seed has the theme `failovers`, if it uses the embedded log. */
+/** Whether the run with this seed has the theme `failovers`. */
 export const hasFailoverTheme = (seed: number): boolean =>
   seededRandom(seed ^ failoverSalt)() < failoverShare;
 
@@ -131,19 +143,24 @@ export function drawFaultProfile(
   seed: number,
   cluster: SimCluster,
   marketFaults: MarketFaults,
-  failoverFaults: FailoverFaults,
+  failoverFaults: FailoverFaults | EngineFailoverFaults,
 ): MarketFaultProfile {
   const { schedule } = cluster;
-  const faults = { ...commonFaults, ...marketFaults.kinds, ...failoverFaults.kinds };
-  const kinds = (Object.keys(faultWeights) as FaultKind[]).filter((kind) =>
-    cluster.hasEngine ? !(kind in failoverFaults.kinds) : !engineFaults.includes(kind),
+  const faults: Partial<Record<FaultKind, Fault>> = {
+    ...commonFaults,
+    ...marketFaults.kinds,
+    ...failoverFaults.kinds,
+  };
+  const kinds = (Object.keys(faultWeights) as FaultKind[]).filter(
+    (kind) => kind in faults && (cluster.hasEngine || !engineFaults.includes(kind)),
   );
-  const hasFailovers = !cluster.hasEngine && hasFailoverTheme(seed);
+  const faultOf = (kind: FaultKind): Fault => present(faults[kind], `the fault ${kind}`);
+  const hasFailovers = hasFailoverTheme(seed);
   if (!hasFailovers && !schedule.chance(themeChance)) {
     const share = schedule.pick([0.15, 0.4, 1]);
     const drawn = kinds.filter(() => schedule.chance(share));
     return {
-      faults: (drawn.length > 0 ? drawn : kinds).map((kind) => faults[kind]),
+      faults: (drawn.length > 0 ? drawn : kinds).map(faultOf),
       everyMs: schedule.pick([300, 800, 2_000, 5_000]),
       onEvent: schedule.pick([0, 0, 0.05, 0.3]),
       onAnswer: 0,
@@ -157,7 +174,7 @@ export function drawFaultProfile(
   const { frontend = 0, all = 0.3 } = theme;
   return {
     faults: kinds.flatMap((kind) =>
-      Array.from({ length: faultWeights[kind][name] ?? 0 }, () => faults[kind]),
+      Array.from({ length: faultWeights[kind][name] ?? 0 }, () => faultOf(kind)),
     ),
     everyMs: schedule.pick(theme.everyMs),
     onEvent: schedule.pick(theme.onEvent ?? [0]),

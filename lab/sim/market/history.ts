@@ -14,13 +14,16 @@ import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadFeatureParts } from "../../feature-parts.ts";
 import { repeatedlyHangMinorityOfDisks } from "../faults/common-faults.ts";
-import { FailoverFaults } from "../faults/failover-faults.ts";
+import { EngineFailoverFaults } from "../faults/engine-failover-faults.ts";
+import { FailoverFaults, type FailoverHost } from "../faults/failover-faults.ts";
 import { Nemesis } from "../faults/nemesis.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { currentMachine } from "../modules/clock.ts";
+import { watchWrites } from "../modules/engine.ts";
 import { resetConnections } from "../modules/net.ts";
 import { raftWatchers } from "../modules/raft-step.ts";
 import type { Coverage } from "../world/coverage.ts";
+import { EngineObserver } from "../world/engine-observer.ts";
 import { FailoverObserver } from "../world/failover-observer.ts";
 import { judgeByPosition, judgeBySearch } from "../world/judge.ts";
 import { describeProcesses, type SimProcess } from "../world/process.ts";
@@ -158,17 +161,32 @@ export class SimulatedMarketRun implements SimulatedRun {
     );
   }
 
-  #createFailoverFaults(): FailoverFaults {
-    const { frontends, frontendPorts, network } = this.#cluster;
-    const faults = new FailoverFaults(this.#cluster, {
+  #createFailoverFaults(): FailoverFaults | EngineFailoverFaults {
+    const { frontends, frontendPorts, network, hasEngine } = this.#cluster;
+    const host: FailoverHost = {
       holders: frontends.map(({ machine }) => machine),
       resetConnections,
       stopGracefully: this.#faults.kinds["stop gracefully"],
       deposed: (connected) => {
         const port = frontendPorts.find((each) => connected.includes(network.machineAt(each)));
-        if (port !== undefined) void readDuringFailover(this.clients, this.#shoppers, port);
+        if (port !== undefined) void readDuringFailover(this.clients, this.#shoppers, port, hasEngine);
       },
+    };
+    return hasEngine
+      ? this.#watchEngine(new EngineFailoverFaults(this.#cluster, host))
+      : this.#watchRaft(new FailoverFaults(this.#cluster, host));
+  }
+
+  #watchEngine(faults: EngineFailoverFaults): EngineFailoverFaults {
+    const observer = new EngineObserver(this.#schedule, this.#coverage, this.#cluster.frontends);
+    watchWrites((write) => {
+      observer.onWrite(write);
+      faults.onWrite(write);
     });
+    return faults;
+  }
+
+  #watchRaft(faults: FailoverFaults): FailoverFaults {
     const observer = new FailoverObserver(this.#schedule, this.#coverage);
     raftWatchers.add((raft, input) => {
       observer.onStep(raft, input);

@@ -130,9 +130,6 @@ export class MarketFaults {
     /**
      * This fault exposes a new leader that does not wait for its predecessor's cache leases to expire. First some
      * front-ends are cut off, and keep answering from their caches. Then the leader is stopped gracefully.
-     *
-     * A crash would not expose the bug: with the log in etcd or PostgreSQL, failover after a crash takes longer than a
-     * lease lasts.
      */
     "resign under a lease": (nemesis) => {
       const { schedule, network, frontends, machines } = this.#cluster;

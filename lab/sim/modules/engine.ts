@@ -31,6 +31,38 @@ interface Watcher {
   readonly listener: (record: LogRecord) => void;
 }
 
+/** The process that has sent a write. */
+interface Sender {
+  readonly machine: Machine;
+  readonly generation: number;
+}
+
+/** A write that has reached the engine. */
+export interface EngineWrite extends Sender {
+  readonly record: LogRecord;
+  /** The record that the engine had until then. */
+  readonly before: LogRecord | undefined;
+  readonly hasEntries: boolean;
+  readonly isStored: boolean;
+  /** The machines whose watch does not report this write. */
+  readonly missedBy: readonly Machine[];
+}
+
+export const isTakeOver = ({ record, before }: EngineWrite): boolean => record.term !== before?.term;
+
+/** The extra time that a machine's requests and their answers take. */
+interface EngineDelay {
+  readonly requestMs: number;
+  readonly answerMs: number;
+}
+
+const noDelay: EngineDelay = { requestMs: 0, answerMs: 0 };
+
+/** The machines whose next replica acts as version 1.0, which drops `roster` and `successor` from every record. */
+export const machinesWithoutRosters = new WeakSet<Machine>();
+
+const withoutRoster = ({ roster: _, successor: __, ...record }: LogRecord): LogRecord => record;
+
 class SharedEngine {
   record: LogRecord | undefined;
   chunks: readonly Chunk[] = [];
@@ -39,26 +71,47 @@ class SharedEngine {
   restores = 0;
   readonly watchers = new Set<Watcher>();
   onTrim: (record: LogRecord) => void = () => {};
+  onWrite: ((write: EngineWrite) => void) | undefined;
   /**
    * For each machine that is cut off from the simulated etcd or PostgreSQL, the virtual time at which that outage ends.
    */
   readonly outages = new Map<Machine, number>();
+  /** For each machine whose watch reports nothing, the virtual time until which that lasts. */
+  readonly mutedUntil = new Map<Machine, number>();
+  readonly delays = new Map<Machine, EngineDelay & { readonly untilMs: number }>();
+
+  delayOf(machine: Machine): EngineDelay {
+    const delay = this.delays.get(machine);
+    return delay !== undefined && machine.schedule.now < delay.untilMs ? delay : noDelay;
+  }
 
   isCut(machine: Machine): boolean {
     return machine.schedule.now < (this.outages.get(machine) ?? 0);
   }
 
-  write(record: LogRecord, chunk: Chunk | undefined): boolean {
-    if (record.sequence !== (this.record?.sequence ?? 0) + 1) return false;
+  write(record: LogRecord, chunk: Chunk | undefined, sender: Sender): boolean {
+    const before = this.record;
+    const isStored = record.sequence === (before?.sequence ?? 0) + 1;
+    const missedBy = isStored ? this.#store(record, chunk) : [];
+    const hasEntries = chunk !== undefined;
+    this.onWrite?.({ ...sender, record, before, hasEntries, isStored, missedBy });
+    return isStored;
+  }
+
+  /** Returns the machines whose watch misses the record. */
+  #store(record: LogRecord, chunk: Chunk | undefined): readonly Machine[] {
     if (record.base.index > (this.record?.base.index ?? 0)) this.onTrim(record);
     this.record = record;
     if (chunk !== undefined) this.chunks = [...this.chunks, chunk];
+    const missedBy: Machine[] = [];
     for (const { machine, generation, listener } of this.watchers) {
+      if (machine.generation !== generation) continue;
       const { schedule } = machine;
-      if (machine.generation !== generation || this.isCut(machine) || schedule.chance(lossChance)) continue;
-      schedule.runOn(machine, drawDelayMs(machine), "input", () => listener(record));
+      const isMuted = schedule.now < (this.mutedUntil.get(machine) ?? 0);
+      if (isMuted || this.isCut(machine) || schedule.chance(lossChance)) missedBy.push(machine);
+      else schedule.runOn(machine, drawDelayMs(machine), "input", () => listener(record));
     }
-    return true;
+    return missedBy;
   }
 }
 
@@ -72,6 +125,11 @@ export function removeEngine(): void {
 /** Calls `listener` with each record that advances the log's base, at the moment when the engine stores it. */
 export function watchTrims(listener: (record: LogRecord) => void): void {
   sharedEngine.onTrim = listener;
+}
+
+/** Calls `listener` with each write at the moment when it reaches the engine, until the engine loses its data. */
+export function watchWrites(listener: (write: EngineWrite) => void): void {
+  sharedEngine.onWrite = listener;
 }
 
 /** The size of the entries after the log's base. */
@@ -93,6 +151,7 @@ export function backUpEngine(): EngineBackup {
 export function restoreEngine(backup: EngineBackup | undefined): void {
   const { record, chunks = [], texts = new Map() } = backup ?? {};
   Object.assign(sharedEngine, { record, chunks, texts, restores: sharedEngine.restores + 1 });
+  sharedEngine.onWrite = undefined;
 }
 
 /**
@@ -102,6 +161,16 @@ export function restoreEngine(backup: EngineBackup | undefined): void {
 export function cutFromEngine(machine: Machine, ms: number): void {
   const { outages } = sharedEngine;
   outages.set(machine, Math.max(outages.get(machine) ?? 0, machine.schedule.now + ms));
+}
+
+/** Lets a machine's watch miss all writes for `ms` milliseconds. Its requests are still answered. */
+export function muteWatch(machine: Machine, ms: number): void {
+  sharedEngine.mutedUntil.set(machine, machine.schedule.now + ms);
+}
+
+/** Delays the requests that a machine sends in the next `ms` milliseconds. */
+export function delayEngine(machine: Machine, delay: EngineDelay, ms: number): void {
+  sharedEngine.delays.set(machine, { ...delay, untilMs: machine.schedule.now + ms });
 }
 
 function drawDelayMs({ schedule }: Machine): number {
@@ -131,20 +200,27 @@ function sendEngineRequest<T>(act: () => T, isWrite = false): Promise<T> {
     if (isLost()) return fail();
     if (isWrite && schedule.chance(duplicateWriteChance))
       schedule.after(schedule.random() * duplicateWriteWithinMs, () => isOutdated() || act());
-    schedule.after(drawDelayMs(machine), () => {
+    const { requestMs, answerMs } = engine.delayOf(machine);
+    schedule.after(requestMs + drawDelayMs(machine), () => {
       if (isOutdated()) return fail();
       const found = act();
       if (isLost()) fail();
-      else answer(drawDelayMs(machine), () => resolve(found));
+      else answer(answerMs + drawDelayMs(machine), () => resolve(found));
     });
   });
 }
 
 export function openEngine(): Engine {
   const engine = sharedEngine;
+  const machine = currentMachine();
+  const sender = { machine, generation: machine.generation };
+  const asKnown = machinesWithoutRosters.has(machine) ? withoutRoster : (record: LogRecord) => record;
   return {
-    read: () => sendEngineRequest(() => engine.record),
-    write: (record, chunk) => sendEngineRequest(() => engine.write(record, chunk), true),
+    read: () => sendEngineRequest(() => engine.record && asKnown(engine.record)),
+    write: (record, chunk) => {
+      const known = asKnown(record);
+      return sendEngineRequest(() => engine.write(known, chunk, sender), true);
+    },
     chunks: (after: LogIndex, maxBytes: number) =>
       sendEngineRequest(() => {
         const found: Chunk[] = [];
@@ -162,8 +238,7 @@ export function openEngine(): Engine {
         engine.chunks = engine.chunks.filter((chunk) => lastIndexOf(chunk) > through);
       }),
     watch: (listener) => {
-      const machine = currentMachine();
-      const watcher = { machine, generation: machine.generation, listener };
+      const watcher = { ...sender, listener: (record: LogRecord) => listener(asKnown(record)) };
       engine.watchers.add(watcher);
       return () => engine.watchers.delete(watcher);
     },

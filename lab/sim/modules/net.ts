@@ -19,6 +19,9 @@ export function setSocketNetwork(entered: Network | undefined): void {
 /** Called for each frame that a process writes to a socket. */
 type FrameWatcher = (from: Machine, to: Machine, kind: number) => void;
 
+/** The id that each machine's front-end has sent in its newest hello. */
+export const frontendIdsByMachine = new WeakMap<Machine, number>();
+
 let frameWatcher: FrameWatcher | undefined;
 
 export function watchFrames(next: FrameWatcher | undefined): void {
@@ -258,7 +261,9 @@ export class Socket extends EventEmitter {
   #isRaftConnection(bytes: Buffer): boolean {
     if (bytes[4] !== helloFrame.kind) return this.#peer !== undefined && this.#peer.#carriesRaft === true;
     const hello = new ByteReader(bytes, frameHeaderBytes, frameHeaderBytes + bytes.readUInt32LE(0));
-    return readHello(hello, simulatedClusterName).role === "order";
+    const { role, incarnation } = readHello(hello, simulatedClusterName);
+    if (role === "frontend") frontendIdsByMachine.set(this.machine, incarnation);
+    return role === "order";
   }
 
   /** Send each Raft frame separately: it may be dropped, duplicated or reordered. */

@@ -21,7 +21,7 @@ export const situations = {
     "a minority's disks hung, and nothing else happened",
     "a disk was slow",
   ],
-  /** The ways of changing the leader that every system must reach (failover-faults.ts, failover-observer.ts). */
+  /** The ways of changing the leader that every system with Raft must reach (failover-faults.ts, failover-observer.ts). */
   failovers: [
     "the connections of a living leader were reset",
     "a holder surrendered, and then reached only the former leader",
@@ -34,6 +34,26 @@ export const situations = {
     "a new leader waited for unknown holders",
     "a pre-candidate gave way",
     "a stopping leader handed over",
+  ],
+  /** The ways of changing the leader that runs on an engine must reach (engine-failover-faults.ts, engine-observer.ts). */
+  engineFailovers: [
+    "a hint replaced a dead leader",
+    "a false hint deposed a living leader",
+    "a leader resigned after all leases had ended",
+    "a leader resigned, and named the remaining holders",
+    "the named successor took over",
+    "the leader's host was killed",
+    "the leader's host was stopped",
+    "two replicas tried to replace the same record",
+    "two leaders were elected within the length of a lease",
+    "a deposed leader's entries reached the engine late",
+    "a replica replaced a record that its watch had missed",
+    "a front-end answered under a deposed leader's lease",
+    "a surrender ended a new leader's wait",
+    "a surrender was delayed until a later term of its recipient",
+    "a holder surrendered, and then reached only the former leader",
+    "a current replica took over from one of version 1.0",
+    "a replica of version 1.0 took over from a current one",
   ],
   /**
    * The situations that simulations of a whole market must reach: faults beyond the common ones, their consequences,

@@ -118,6 +118,17 @@ describe("a failover on an engine", { concurrency: true }, () => {
     assert.ok((await commitTime(second)) >= validUntil);
   });
 
+  test("the last surrender commits the waiting entries at once", async (t) => {
+    const { engine, first, second, acquire, depose, eventually } = await startGroup(t);
+    await acquire(ann);
+    await depose(first, second);
+    const index = second.append(bytes("a"), second.leadership.term, 1);
+    await eventually(() => engine.record?.last === index);
+    await second.barrier();
+    second.leases.surrenders?.record(ann, second.leadership.term);
+    assert.equal(second.commitIndex, index);
+  });
+
   test("a short-lived leader passes the former leader's holders on", async (t) => {
     const { first, second, third, acquire, depose } = await startGroup(t);
     const { validUntil } = await acquire(ann);
