@@ -132,6 +132,7 @@ export const surrendersSince = 15;
  * - A market's definition can state its access, which then holds from the first log entry.
  * - Hidden items are hidden from the strangers of an open market.
  * - An erasure can be refused while an order is unshipped or a refund unpaid.
+ * - A parcel can name the older orders that its pick list leaves units for.
  */
 export const safeDefaultsSince = 16;
 

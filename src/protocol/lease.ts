@@ -71,7 +71,7 @@ export type LeaseEnd = CodecValue<typeof leaseEnd>;
 /** New leader → front-end: give up any lease of a term before `term`. Needs rules 15. The reply is `surrender`. */
 export const surrenderRequest = frame(83, record("a message", { term: varint<Term>() }));
 
-/** Front-end → new leader: the front-end has no lease of a term before `term`, and will never accept one. */
+/** Front-end → new leader: the front-end has no lease of a term before `term`, and will not accept one. */
 export const surrender = frame(84, record("a message", { term: varint<Term>() }));
 
 /**

@@ -13,8 +13,8 @@ export interface Restoration {
   readonly backupPosition: number;
   readonly backupOrders: number;
   /**
-   * The number that the first new order gets. The numbers from `backupOrders` up to this one are skipped. Versions
-   * before 2.0 wrote this field only for a restore from an archive.
+   * The number that the first new order gets. The numbers from `backupOrders` up to this one are skipped. Release 1.0
+   * and earlier ones wrote this field only for a restore from an archive.
    */
   readonly nextOrder?: number;
   /** The restored market's new commands get log positions above this one. */

@@ -32,17 +32,23 @@ export async function requestedMarket(
   );
 }
 
+const isUnchosen = (flags: Flags, directory: string, market: MarketDefinition): boolean =>
+  !servesPublishedClients(flags) &&
+  market.access === undefined &&
+  !isBuiltinMarket(market) &&
+  readAccessFile(directory) === undefined;
+
 function isAccessUnchosen(flags: Flags, directory: string): boolean {
   const cluster = readClusterFile(directory);
-  if (cluster?.kind !== "valid" || servesPublishedClients(flags)) return false;
-  const { market } = cluster.file;
-  return market.access === undefined && !isBuiltinMarket(market) && readAccessFile(directory) === undefined;
+  return cluster?.kind === "valid" && isUnchosen(flags, directory, cluster.file.market);
 }
+
+const isExposedWithoutChoice = (flags: Flags): boolean =>
+  (flags.access ?? flags["min-access"]) === undefined && !isLoopback(flags.host);
 
 /** Throws `CommandFailure` if this start would let other machines reach a market that nobody has chosen to leave open. */
 export function requireChosenAccess(flags: Flags, directory: string): void {
-  const isStated = (flags.access ?? flags["min-access"]) !== undefined;
-  if (isStated || isLoopback(flags.host) || !isAccessUnchosen(flags, directory)) return;
+  if (!isExposedWithoutChoice(flags) || !isAccessUnchosen(flags, directory)) return;
   throw usageFailure(
     `The market in ${directory} is open, and with --host ${flags.host} other machines could take its stock without paying.`,
     "Start it once with --access shop, after which orders need a key (docs/access.md), or with --access open to leave it open.",
@@ -50,11 +56,16 @@ export function requireChosenAccess(flags: Flags, directory: string): void {
   );
 }
 
-/**
- * Stores `--access open` after a start. The front-ends store the other kinds. A host that `hasJoined` other hosts is not
- * asked, because they know the answer.
- */
-export function storeChosenAccess(flags: Flags, directory: string, hasJoined: boolean): void {
-  if ((flags.access === "open" || hasJoined) && isAccessUnchosen(flags, directory))
-    writeAccessFile(directory, "open");
+/** The same check for a host that joins `market` with an empty directory, and so does not know the market's access yet. */
+export function requireAccessToJoin(flags: Flags, directory: string, market: MarketDefinition): void {
+  if (!isExposedWithoutChoice(flags) || !isUnchosen(flags, directory, market)) return;
+  throw usageFailure(
+    `The market "${market.name}" may be open, and with --host ${flags.host} other machines could then take its stock without paying.`,
+    "Join it with --min-access shop, after which orders need a key (docs/access.md), or with --access open to leave it open.",
+  );
+}
+
+/** Stores `--access open` after a start. The front-ends store the other kinds. */
+export function storeChosenAccess(flags: Flags, directory: string): void {
+  if (flags.access === "open" && isAccessUnchosen(flags, directory)) writeAccessFile(directory, "open");
 }

@@ -39,7 +39,12 @@ import {
 } from "../startup/announce-start.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";
 import { findCurrentData } from "../startup/find-current-data.ts";
-import { requestedMarket, requireChosenAccess, storeChosenAccess } from "../startup/own-market.ts";
+import {
+  requestedMarket,
+  requireAccessToJoin,
+  requireChosenAccess,
+  storeChosenAccess,
+} from "../startup/own-market.ts";
 import { startContextOf } from "../startup/recovery-flags.ts";
 import { requireAccessFlags, runSettingsFromFlags } from "../startup/run-settings.ts";
 import { updateSampleMarker } from "../startup/sample-market.ts";
@@ -124,7 +129,7 @@ export async function run(
   );
   handleStopRequests(up, starting);
   const system = await starting.catch(failStart);
-  storeChosenAccess(flags, directory, system.hasJoined);
+  storeChosenAccess(flags, directory);
   if (up.isNew) updateStandaloneMarker(directory, flags.standalone);
   system.supervisor.setWatched(flags["log-level"] === "debug" ? "events" : "off", "output");
   onDirectoryDeleted(directory, () =>
@@ -171,6 +176,7 @@ async function buildSystemOptions(
     defaultMarket: dialect ? marketOfDialect(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
     requireMarketFitsFlags: (served) => dialect && requireMarketFitsDialect(dialect, served),
     decide: async (name, identity, cluster) => {
+      if (cluster !== undefined) requireAccessToJoin(flags, directory, cluster.file.market);
       up.isNew = cluster === undefined;
       if (!up.isNew) updateStandaloneMarker(directory, flags.standalone);
       const warn = (line: string): void => output.say("warn", "warning", line);

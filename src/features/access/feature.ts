@@ -156,8 +156,7 @@ function changeAccess(transaction: Transaction, changes: AccessChange): AccessRo
 
 const setAccess = command({
   ...commandDefaults,
-  // Invalidate every item. Otherwise front-ends of older versions would keep answering from their caches, regardless of
-  // the new access settings.
+  // Invalidate every item. Cached replies may show what the new settings hide.
   affects: affectsAllItems,
   kind: "set-access",
   code: 36,

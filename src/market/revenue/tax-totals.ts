@@ -12,7 +12,7 @@ import {
 import { type TaxIdentity, taxKey } from "../money/allocation/payment-parts.ts";
 import { addExact, type ExactSum, exactSum } from "./exact-sum.ts";
 
-/** These totals are apart from the taxes' own, because a front-end of version 0.5 cannot decode them. */
+/** These totals are encoded apart from the taxes' own. */
 const taxableTotals = record("a period's taxable amounts", {
   taxableCollectedMinor: exactSum,
   taxableRefundedMinor: exactSum,

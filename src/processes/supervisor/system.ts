@@ -109,8 +109,6 @@ export interface RunningSystem {
   readonly supervisor: Supervisor;
   readonly cluster: ConfiguredCluster;
   readonly layout: Layout;
-  /** Whether this host had no data, and has joined the market of other hosts. */
-  readonly hasJoined: boolean;
   /** Stops all processes, front-ends first. It may be called more than once. */
   stop(): Promise<void>;
   /** Call this after `stop`: closes the control socket and unlocks the directory. */
@@ -286,13 +284,11 @@ async function launchMarket(startup: StartupContext, down: () => Promise<void>):
 
   supervisor.configure(buildProcessConfigs(options, layout, cluster, resources.group?.orders));
   if (options.engine !== "course") resumeReplicaChanges(startup, supervisor, cluster);
-  const hasJoined = startup.plan.firstStart?.shared !== undefined;
   return {
     url,
     supervisor,
     cluster,
     layout,
-    hasJoined,
     stop: () => resources.stop(),
     close: () => resources.close(),
   };

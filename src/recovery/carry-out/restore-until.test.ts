@@ -122,7 +122,7 @@ for (const [rules, afterRestore] of [
   [9, 9],
   [latestRules - 1, latestRules - 1],
 ] as const)
-  test(`a restore leaves rules ${rules} at ${afterRestore}, so that the earliest release that can skip numbers still runs the market`, async (t) => {
+  test(`a restore leaves rules ${rules} at ${afterRestore}, the lowest that can skip numbers`, async (t) => {
     const shop = await ArchivedShop.create(t, rules);
     const moment = Date.now();
     await shop.run(deliver("Rope"));

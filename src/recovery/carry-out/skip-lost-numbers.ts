@@ -4,13 +4,12 @@
  */
 import { type Command, restoreMarket as marketFromState } from "../../app/schema.ts";
 import { orderNumber } from "../../lib/units.ts";
-import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
 import { marketState } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { FilledStoreState } from "../../storage/backup/restored-replicas.ts";
 import type { Store } from "../../storage/store/port.ts";
 import { applyAllOrFail } from "../carry-over/restore-commands.ts";
-import { planFirstOrder } from "../plan/skipped-numbers.ts";
+import { isSampleMarket, planFirstOrder } from "../plan/skipped-numbers.ts";
 import type { FirstOrderNotes } from "../sources/first-order-notes.ts";
 
 /** `filled` has already skipped the numbers that the restore has read. For `hasWholeLog`, see `NumberingFacts`. */
@@ -24,7 +23,7 @@ export async function skipLostNumbers(
   const restored = { market: marketFromState(state), store, last: base, atMs: state.counters.time };
   const nextKnown = newOrderNumber(restored.market);
   const next = planFirstOrder({
-    isBuiltin: isBuiltinMarket(state.definition),
+    isSample: isSampleMarket(state),
     hasWholeLog,
     nextKnown,
     highestNoted: await notes.readHighest(),

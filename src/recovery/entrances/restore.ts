@@ -41,6 +41,8 @@ interface Flags {
   readonly "host-name": string | undefined;
   readonly log: RestoreTarget["log"] | undefined;
   readonly replaces: RestoreTarget["log"] | undefined;
+  /** The settings file of the working directory, if its `data` is another directory than the one to restore into. */
+  readonly otherShopSettings?: string | undefined;
 }
 
 /** Checks or restores the source at `path`, and returns the advice on how to start its market. */
@@ -132,6 +134,8 @@ async function createMarket(source: RestoreSource, flags: Flags, output: Restore
     output.say(
       "No market was marked as replaced (--replaces), so see that no host of the old one runs or starts again. Both would sell the same units.",
     );
+  if (flags.otherShopSettings !== undefined && !isStaging && externalLog === undefined)
+    return `restored to ${directory}, but ${flags.otherShopSettings} still names the old market. To replace that market, stop it, set "data" to ${JSON.stringify(flags.data)} in that file, and run ${quoteCommand("up")}. Never run both, because they would sell the same units.\n`;
   const logFlag = externalLog === undefined ? "" : " --log URL";
   const startAdvice = `restored to ${directory}; start it with ${quoteCommand("up", `--data ${quoteForShell(flags.data)}${logFlag}`)}\n`;
   const settingsAdvice = isStaging

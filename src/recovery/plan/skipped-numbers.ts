@@ -4,7 +4,10 @@
  */
 
 import type { Command } from "../../app/schema.ts";
+import { accessSettingsIn } from "../../features/access/tables.ts";
 import { orderNumber } from "../../lib/units.ts";
+import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
+import type { MarketState } from "../../market/state/state.ts";
 import type { UsedNumbers } from "./later-history.ts";
 import type { PlannedCommands, RestoreFacts } from "./restore-facts.ts";
 
@@ -29,9 +32,16 @@ export function planSkippedNumbers(facts: RestoreFacts, used: readonly UsedNumbe
 /** Assumption: a market has given out at most this many order numbers that a restore cannot read. */
 const unknownOrdersMax = 1_000_000;
 
+/**
+ * Whether the market is built in and open, as the samples and the dialects are. Their clients expect orders to be numbered
+ * without a jump. A built-in market that requires keys has become a real shop.
+ */
+export const isSampleMarket = (state: MarketState): boolean =>
+  isBuiltinMarket(state.definition) && accessSettingsIn(state).kind === "open";
+
 export interface NumberingFacts {
-  /** Whether the market is a sample or serves a dialect. Their clients expect orders to be numbered without a jump. */
-  readonly isBuiltin: boolean;
+  /** See `isSampleMarket`. */
+  readonly isSample: boolean;
   /** Whether the restore has read the stopped market's log to its end, and so every order that it has acknowledged. */
   readonly hasWholeLog: boolean;
   /** One more than the highest number that the restore has read, or that its source has skipped. */
@@ -41,8 +51,8 @@ export interface NumberingFacts {
 }
 
 /** The number of a restored market's first new order. */
-export function planFirstOrder({ isBuiltin, hasWholeLog, nextKnown, highestNoted }: NumberingFacts): number {
+export function planFirstOrder({ isSample, hasWholeLog, nextKnown, highestNoted }: NumberingFacts): number {
   // A note beyond the log is that of another restored market, whose orders the log lacks.
   const knowsAllNumbers = hasWholeLog && highestNoted <= nextKnown;
-  return isBuiltin || knowsAllNumbers ? nextKnown : Math.max(nextKnown, highestNoted) + unknownOrdersMax;
+  return isSample || knowsAllNumbers ? nextKnown : Math.max(nextKnown, highestNoted) + unknownOrdersMax;
 }

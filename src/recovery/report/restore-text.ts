@@ -4,13 +4,13 @@ import { accessSettingsIn, apiKeysTable } from "../../features/access/tables.ts"
 import { salesTable } from "../../features/waiting-room/tables.ts";
 import { isoTime } from "../../lib/iso-time.ts";
 import { position } from "../../lib/units.ts";
-import { isBuiltinMarket } from "../../market/definition/builtin-markets.ts";
 import type { MarketState } from "../../market/state/state.ts";
 import { countOrdersInState } from "../../market/state/state-checks.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import type { Restoration } from "../../protocol/restoration.ts";
 import type { MarketOrigin } from "../../storage/backup/metadata.ts";
 import type { RestorePlan } from "../plan/restore-plan.ts";
+import { isSampleMarket } from "../plan/skipped-numbers.ts";
 import type { RestoreOutcome } from "./carry-over-report.ts";
 
 function describeAccessMode(state: MarketState): string {
@@ -29,7 +29,7 @@ function describeAccessMode(state: MarketState): string {
 export function openAccessWarning({ tokenHash }: MarketOrigin, state: MarketState): string | undefined {
   const { kind } = accessSettingsIn(state);
   if (kind !== "open" || tokenHash !== undefined) return undefined;
-  return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
+  return "The restored market has no protection: its access is open, and it has no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it can order without paying, and any program on this machine can change items and cancel orders.";
 }
 
 function pausedSalesLine(state: MarketState): string {
@@ -79,7 +79,7 @@ export function keptCommandsLine({ carried }: RestorePlan, { erasureCommands }: 
  */
 export function printLosses(
   { backupOrders: firstLostOrder, backupPosition, resumedAfter: newPosition, nextOrder }: Restoration,
-  { definition }: MarketState,
+  state: MarketState,
   mayReuseNumbers: boolean,
   say: (line: string) => void,
 ): void {
@@ -88,8 +88,8 @@ export function printLosses(
       ? `This history's changes above position ${backupPosition} are lost, and so are the orders that only other histories have. Restored orders may have their numbers.`
       : `If the original market kept running after the backup, its later changes are lost: orders with number ${firstLostOrder} or higher, and positions above ${backupPosition}.`,
   );
-  const reuseCaveat = isBuiltinMarket(definition)
-    ? ", which lost orders may have had: a built-in market skips only the numbers that the restore has read"
+  const reuseCaveat = isSampleMarket(state)
+    ? ", which lost orders may have had: an open built-in market skips only the numbers that the restore has read"
     : "";
   say(
     `New orders get numbers from ${nextOrder ?? firstLostOrder} on${reuseCaveat}. Positions continue after ${newPosition}; this jump keeps them apart from lost ones.`,

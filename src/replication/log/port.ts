@@ -77,7 +77,7 @@ export interface Surrenders {
   enable(): void;
   /** Whether this member has won an election, and waits because the front-end may hold a lease of an earlier term. */
   isAwaited(frontend: FrontendId): boolean;
-  /** Reports that the front-end has no lease of a term before `term`, and will never accept one. */
+  /** Reports that the front-end has no lease of a term before `term`, and will not accept one. */
   record(frontend: FrontendId, term: Term): void;
 }
 
@@ -133,8 +133,7 @@ export interface ReplicatedLog {
   compact(through: LogIndex): void;
 
   /**
-   * Signals that no entry is expected for a second, so a leader may suspend its heartbeats (quiesce). Requires all
-   * members to run Bazaar 0.4 or later.
+   * Signals that no entry is expected for a second, so a leader may suspend its heartbeats (quiesce).
    */
   quiesce?(): void;
 

@@ -53,7 +53,7 @@ export type Input =
       readonly fresh: boolean;
       readonly frontend: FrontendId;
     }
-  /** The front-end has no lease of a term before `term`, and will never accept one. */
+  /** The front-end has no lease of a term before `term`, and will not accept one. */
   | { readonly kind: "lease-surrendered"; readonly frontend: FrontendId; readonly term: Term }
   /** All replicas understand rosters, so this one may send them from now on (lease-roster.ts). */
   | { readonly kind: "send-rosters" }

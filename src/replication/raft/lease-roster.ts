@@ -68,7 +68,7 @@ export function awaitsSurrender({ leaderState, now }: RosterKeeper, frontend: Fr
   return (leaderState?.formerHolders.get(frontend) ?? now) > now;
 }
 
-/** Records that the front-end has no lease of a term before `term`, and will never accept one. */
+/** Records that the front-end has no lease of a term before `term`, and will not accept one. */
 export function recordSurrender(raft: RosterKeeper, frontend: FrontendId, term: Term): void {
   if (term === raft.term && frontend !== unknownFrontend) raft.leaderState?.formerHolders.delete(frontend);
 }

@@ -28,6 +28,11 @@ test("every command in a shop's folder means the market that bazaar.json names",
   await folder.run(start, "bazaar archive copy", "bazaar backup shop.bak", "bazaar down");
   assert.ok(existsSync(join(folder.directory, "archive")));
 
+  assert.match(
+    await folder.run("bazaar restore shop.bak --data trial"),
+    /set "data" to "trial" in that file/,
+  );
+
   writeSettings('{ "data": "live", "archive": "second-archive" }');
   await folder.run("bazaar restore shop.bak");
   const stopped = await stderrOf("bazaar status");

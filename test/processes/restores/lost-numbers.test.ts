@@ -47,3 +47,11 @@ test("after a backup is restored, cancelling a lost order cancels no other buyer
   assert.deepEqual(await listNumbers(market, ""), [1_000_001, 0]);
   await runSuccessfully(market, "check", "--deep");
 });
+
+test("a built-in market that requires keys is a real shop, whose restore skips the lost numbers", async (t) => {
+  const original = await startMarket(t, { ...options, words: ["--min-access", "shop"] });
+  const file = original.file("monday.bak");
+  await runSuccessfully(original, "backup", file);
+  await original.stop();
+  assert.match((await restoreAndStart(t, [file], options)).said, /New orders get numbers from 1000000 on\./);
+});

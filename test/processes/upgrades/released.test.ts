@@ -71,7 +71,7 @@ const allReleases: readonly Release[] = [
 const releases = allReleases.filter(({ format }) => isFullDepth || typeof format === "number");
 
 /** What the changelog has removed from the previous release's interface. */
-const removedInterface = ["POST /orders/{number}/refunds/reverse", "reverseRefund"];
+const removedInterface = ["POST /orders/{number}/refunds/reverse", "reverseRefund", "restore --rules"];
 
 /** Restores a backup or an archive, which verifies its state hash. Returns the new data directory. */
 async function restore(t: TestContext, source: string): Promise<string> {

@@ -258,13 +258,17 @@ describe("strangers in an open market", () => {
       await admin("PATCH /stocks/Secret", { delta: 25 });
       const customer = "carla@example.org";
       const { number } = await admin("POST /orders", { ...bodyWithLines({ Box: 1 }), customer });
+      const hiddenOrder = await admin("POST /orders", {
+        ...bodyWithLines({ Plain: 1, Secret: 1 }),
+        customer,
+      });
       await admin("POST /holds", { ...bodyWithLines({ Secret: 1 }), customer });
       await admin("POST /waiting-list", { name: "Secret", quantity: 50, customer: `${customer}.uk` });
       const hold = await admin("POST /holds", bodyWithLines({ Box: 1 }));
       for (const path of ["/stocks", "/stocks/Secret", "/stocks/Box"]) await warm(path, localTokenHeaders);
       const values: Record<string, readonly unknown[]> = {
         ":name": [id, "Box", "Plain", "Air", "drop"],
-        ":number": [number],
+        ":number": [number, hiddenOrder.number],
         ":id": [hold.id],
       };
       const lines = [{ id }, { name: "Box" }].flatMap((item) =>
@@ -350,8 +354,8 @@ describe("strangers in an open market", () => {
     const key = { "idempotency-key": "the-first-order-of-ben" };
     const { number, secret } = await ok("POST /orders", order, { ...proxied, ...key });
     assert.equal((await ok(`GET /orders/${number}`, undefined, proxied)).customer, undefined);
-    assert.equal((await ok(`GET /orders/${number}?secret=${secret}`, undefined, proxied)).customer, "ben");
     await admin("PATCH /stocks/Plain", { hidden: true });
+    assert.equal((await ok(`GET /orders/${number}?secret=${secret}`, undefined, proxied)).customer, "ben");
     for (const headers of [proxied, {}, localTokenHeaders])
       assert.equal((await ok("POST /orders", order, { ...headers, ...key })).number, number);
     const [placed, ...others] = await admin(`GET /orders/${number}/history`);

@@ -147,7 +147,6 @@ export const api = featureApi({
       summary:
         "Import a file from a spreadsheet or a shop system, to edit items, receive a delivery or count the stock. If any row is refused, nothing is imported. The body is the file: text, or an .xlsx workbook.",
       allow: allowOperators("stock"),
-      // The oldest version of the market's rules that can import.
       query: importOptions,
       // The router leaves the body unread, because the handler reads the file itself.
       unreadBody: tableBody("name,price,quantity\nSomething else,17.99,10\n"),

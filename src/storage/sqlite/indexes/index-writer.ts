@@ -1,6 +1,6 @@
 /**
  * Writes the index entries of new rows. They go into sorted runs (sorted-runs.ts) if the file's format has them, and
- * otherwise into the tables that older programs read.
+ * otherwise into the tables of the older formats, which a replay of old rules fills.
  */
 
 import type Database from "better-sqlite3";

@@ -12,7 +12,7 @@
  * `cash_totals` has the adjustments and refunds of each quarter of an hour, and `cash_mark` repeats the mark. Version
  * 0.3 maintains neither table, and versions up to 0.5 do not maintain `tax_sums` and `tax_sums_mark`. So if the three
  * marks differ, all stored sums are discarded, and all rows are summed again. Older files also have the tables
- * `tax_totals` and `tax_mark`. Only version 0.5 reads them, and it creates them if they are missing.
+ * `tax_totals` and `tax_mark`. Nothing reads them.
  */
 
 import type Database from "better-sqlite3";

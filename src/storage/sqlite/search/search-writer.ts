@@ -56,8 +56,7 @@ export interface SearchWriter {
 }
 
 export function searchWriter(database: Database.Database): SearchWriter {
-  // Build the search index only from rules version `correctionsSince` on. Under earlier versions the market can still
-  // be downgraded to an older program, which would leave erased customers' data in the index.
+  // Build the search index only from rules version `correctionsSince` on, because the files of earlier rules have none.
   const stateToIndex = database.prepare<[], StateBounds>(
     `SELECT next_order AS nextOrder, position FROM state, rules WHERE version >= ${correctionsSince}`,
   );

@@ -159,7 +159,7 @@ const refundCommonFields = {
 
 const refundInFeedFields = {
   refundId: describe(
-    "The refund's id, which you send to correct or reverse it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order.",
+    "The refund's id, which you send to correct it. For a refund from before Bazaar 0.7, the change lacks the id, so read it from the order.",
     integer,
   ),
 };

@@ -1,7 +1,9 @@
-/** `GET /orders/<number>`: looks up one order, and hides its customer from callers who may not see it. */
+/** `GET /orders/<number>`: looks up one order, and hides its customer and hidden items from callers who may not see them. */
 
 import type { OrderNumber } from "../../../../lib/units.ts";
-import { readOrders } from "../../../http/reads/decoding.ts";
+import { isHidden } from "../../../../market/items/item-table.ts";
+import type { OrderState } from "../../../../market/tables/rows.ts";
+import { readItemRows, readOrders } from "../../../http/reads/decoding.ts";
 import { uncachedHeaders } from "../../../http/reads/read-services.ts";
 import { callerAudience } from "../../../http/request/caller.ts";
 import {
@@ -35,15 +37,25 @@ export function lookUpOrder({
     showsFixedFields: isDialectQuery,
     answer({ row: state, position: at }) {
       const headers = uncachedHeaders(context, http, consistency.stale);
-      if (state === undefined || !isVisibleToCaller(http, state.order))
-        return respondProblem(http, orderNotFound(number), addPositionHeader(headers, at));
+      const notFound = (): void =>
+        respondProblem(http, orderNotFound(number), addPositionHeader(headers, at));
+      if (state === undefined || !isVisibleToCaller(http, state.order)) return notFound();
       const { position } = isDialectQuery ? state.order : (state.cancellation ?? state.order);
-      const visible = seesCustomer ? state : redactForStrangers(state);
-      return respondData(
+      const show = (visible: OrderState): void =>
+        respondData(
+          http,
+          context.renderer.for(callerAudience(http.caller)).order(visible),
+          addPositionHeader(headers, position),
+        );
+      if (seesCustomer) return show(state);
+      // Anybody can guess an order's number. So an order with a hidden item is shown only with its secret.
+      return context.lookups.run({
         http,
-        context.renderer.for(callerAudience(http.caller)).order(visible),
-        addPositionHeader(headers, position),
-      );
+        query: { kind: "matching", ids: state.order.lines.map(({ id }) => id), names: [], skus: [] },
+        consistency,
+        decode: (rows) => readItemRows(rows).find(isHidden),
+        answer: ({ row: hidden }) => (hidden === undefined ? show(redactForStrangers(state)) : notFound()),
+      });
     },
   });
 }
