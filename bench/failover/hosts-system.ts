@@ -117,6 +117,10 @@ export class HostsSystem implements FailoverSystem {
 
   async close(): Promise<void> {
     clearInterval(this.#readTimer);
-    await Promise.all(this.#hosts.map((host) => host.close())).finally(() => this.#engine.close());
+    try {
+      await Promise.all(this.#hosts.map((host) => host.close()));
+    } finally {
+      await this.#engine.close();
+    }
   }
 }

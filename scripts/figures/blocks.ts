@@ -94,6 +94,22 @@ function failoverPhases(evidence: Evidence): readonly string[] {
   return [markdownTable(["step", "ms"], rows)];
 }
 
+function hostFailover(evidence: Evidence): readonly string[] {
+  const rows = findPlainTable(evidence("host-failover").output, "Gaps on three hosts");
+  const cellsOf = (own: Row): readonly string[] => {
+    const { log = "", market = "", fault = "" } = own;
+    const base = findRow(rows, { log, market, fault, system: "base version" });
+    const rest = ["→ new leader", "→ first answer", "failed"].map((column) => own[column] ?? "");
+    return [log, market, fault, `${base.p50} / ${base.max}`, `${own.p50} / ${own.max}`, ...rest];
+  };
+  const head = ["log", "market", "fault", "version 1.0", "this version", "until a replica leads"];
+  const own = rows.filter(({ system }) => system === "this checkout");
+  return [
+    markdownTable([...head, "from then until an answer", "failed requests"], own.map(cellsOf)),
+    `${caption(evidence, ["host-failover"])} Each cell has ${own[0]?.n} faults.`,
+  ];
+}
+
 function longSale(evidence: Evidence): readonly string[] {
   const find = (pattern: RegExp): readonly string[] => findFigures(evidence("long-sale").output, pattern);
   const [market, generator] = find(/^last tenth .* market µs ([\d.]+),.* wrk µs ([\d.]+)/);
@@ -160,7 +176,14 @@ export const blocksByPage: Readonly<
   Record<string, Readonly<Record<string, (evidence: Evidence) => readonly string[]>>>
 > = {
   "README.md": { headline },
-  "docs/measurements.md": { peers, failover, "failover-phases": failoverPhases, "long-sale": longSale, aged },
+  "docs/measurements.md": {
+    peers,
+    failover,
+    "failover-phases": failoverPhases,
+    "host-failover": hostFailover,
+    "long-sale": longSale,
+    aged,
+  },
   "docs/design/testing.md": { "test-runs": testRuns },
   "docs/published-systems.md": { experiments },
 };
