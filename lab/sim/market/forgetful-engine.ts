@@ -7,7 +7,7 @@
  * all orders in its database.
  */
 import { assert } from "../../../src/lib/assert.ts";
-import { backUpEngine, restoreEngine } from "../modules/engine.ts";
+import { backUpEngine, cutFromEngine, restoreEngine } from "../modules/engine.ts";
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
@@ -26,6 +26,7 @@ export interface DataLossScenarioContext {
  * its data. This is longer than the store's simulated outages, and long enough for several changes of leader.
  */
 const watchAfterLossMs = 15_000;
+const unnoticedMs = 8_000;
 
 export async function loseEngineData({
   cluster,
@@ -61,6 +62,8 @@ export async function loseEngineData({
   const failed = cluster.expectLostLog();
   restoreEngine(backup);
   const untouched = cluster.replicas.filter((replica) => !maybeRestartReplica(cluster, replica));
+  // A replica that cannot reach the engine does not notice the loss, so the others can still copy its state.
+  if (untouched[0] !== undefined && schedule.chance(0.7)) cutFromEngine(untouched[0].machine, unnoticedMs);
   if (schedule.chance(0.5)) cluster.addReplica(() => {});
   for (
     const end = schedule.now + watchAfterLossMs;
