@@ -22,7 +22,7 @@ import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import type { FieldTexts, ItemField } from "./columns/item-fields.ts";
 import type { RowCells } from "./columns/item-row.ts";
-import { applyRestrictions } from "./columns/restrictions.ts";
+import { applyRestrictions, saysPublished } from "./columns/restrictions.ts";
 import type { OptionColumnsIdentity } from "./columns/row-identity.ts";
 import { shortenWithWarning } from "./columns/row-texts.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
@@ -195,6 +195,9 @@ export class ShopRowConverter {
     }
     if (this.#hasStatus && saysYesPattern.test(cells.retired ?? "")) cells.hidden = "yes";
     if (this.#hasStatus && saysNoPattern.test(cells.retired ?? "")) cells.published = "yes";
+    // Only a shop's export publishes a draft. A supplier's `Active` does not say what this shop wants to show.
+    if (this.#shop.format.name !== genericTableSystem && saysPublished(record, this.#restrictions))
+      cells.published = "yes";
     return Object.assign(cells, applyRestrictions(record, this.#restrictions, warn));
   }
 

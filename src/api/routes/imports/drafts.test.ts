@@ -72,7 +72,7 @@ const files: readonly (readonly [format: string, file: string, off: string, on: 
 ];
 
 for (const [format, file, off, on] of files)
-  test(`${format}: an unpublished item is hidden until a file publishes it`, async (t) => {
+  test(`${format}: an unpublished item is hidden, and only a shop system's export publishes it`, async (t) => {
     const world = await startWorldForTest(t);
     const expect = async (status: string, state: string): Promise<void> => {
       await importSuccessfully(world, file.replace(/(?<=,)\?/, status));
@@ -80,7 +80,7 @@ for (const [format, file, off, on] of files)
     };
     for (const status of off.split("|")) {
       await expect(status, draft);
-      await expect(on, "");
+      await expect(on, format.startsWith("a table") ? draft : "");
     }
   });
 
@@ -106,7 +106,6 @@ test("a file that publishes an item does not undo what staff have only hidden or
 test("an item that is published but not for sale is only retired, and one that is only off the web is only hidden", async (t) => {
   const world = await startWorldForTest(t);
   const headings = "name,price,Visible,Allow Purchases?";
-  await importSuccessfully(world, `${headings}\nCap,5,N,Y`);
   await importSuccessfully(world, `${headings}\nCap,5,Y,N`);
   const square = "Token,Item Name,Variation Name,Price,Archived,Square Online Item Visibility";
   await importSuccessfully(world, `${square}\nT1,Cap 2,Regular,5,N,unavailable`);

@@ -132,9 +132,20 @@ export function findRestrictions(
   });
 }
 
+/** Tells whether a column that could make the record's item a draft says that it is none. */
+export const saysPublished = (
+  record: readonly string[],
+  restrictions: readonly RestrictionColumn[],
+): boolean =>
+  restrictions.some(({ columnIndex, unrestricted, read }) => {
+    const cell = record[columnIndex] ?? "";
+    const canMakeDraft = read?.columns.includes("retired") && read.columns.includes("hidden");
+    return canMakeDraft && cell !== "" && unrestricted.test(cell);
+  });
+
 /**
  * Reads a record's restriction columns, and returns the values that they set (`retired`, `hidden`, `maxPerOrder`), which
- * override the record's own cells. A column that could make a draft, and does not, sets `published`.
+ * override the record's own cells.
  */
 export function applyRestrictions(
   record: readonly string[],
@@ -144,10 +155,8 @@ export function applyRestrictions(
   const cells: FieldTexts = {};
   for (const { columnIndex, heading, unrestricted, read } of restrictions) {
     const cell = record[columnIndex] ?? "";
-    if (cell === "") continue;
-    if (unrestricted.test(cell)) {
-      if (read?.columns.includes("retired") && read.columns.includes("hidden")) cells.published = "yes";
-    } else if (read?.cell.test(cell)) {
+    if (cell === "" || unrestricted.test(cell)) continue;
+    if (read?.cell.test(cell)) {
       for (const column of read.columns) cells[column] = read.value;
       warn(
         finding.restriction`The item is ${read.columns.map((column) => effects[column]).join(" and ")} because of ${{ heading }}. To prevent that, use ${columnRemedy(read.columns[0], "")}.`,
