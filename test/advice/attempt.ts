@@ -180,7 +180,7 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],
     [/to-ship.import/, `order,tracking\n${parameter},DHL 1\n`],
-    [/stocks.import/, `name,price,quantity\n${unused},1,1\n`],
+    [/stocks.import/, `name,sku,price,quantity\n${unused},${unused},1,1\n`],
     [/PATCH .holds/, units],
     [/release|remove|live|changes/, { name }],
     [/POST .stocks/, { name: unused, priceMinor: 100, quantity: 1 }],

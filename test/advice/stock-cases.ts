@@ -27,7 +27,7 @@ function located({ route }: Attempt, location: string): Record<string, unknown> 
 async function abandonImport(a: Attempt): Promise<void> {
   const { market } = a.world;
   market.commandCounts.clear();
-  await a.ok("POST /stocks/import?dryRun=true", "name,price,quantity\nAbandoned,1,1\n");
+  await a.ok("POST /stocks/import?dryRun=true", "name,sku,price,quantity\nAbandoned,ABANDONED,1,1\n");
   for (const bytes of [...market.commandCounts.keys()]) {
     const command = decodeCommand(Buffer.from(bytes, "hex"));
     if (command.kind !== "stage-import") continue;
@@ -65,11 +65,8 @@ export const stockCases: Cases = {
         `name,quantity\n${a.name},10\nUnknown,1\n`,
       );
       assert.equal((await a.ok(`${a.route}?${skip}`, a.body)).unknownCount, 1);
-      const same = await a.refused(
-        /--same-location '?(\w+=\w+).* parameter sameLocation/,
-        `name,quantity @ Mall\n${a.name},9\n`,
-      );
-      await a.ok(`${a.route}?setStock=true&sameLocation=${same}`, a.body);
+      await a.refused(/"default".* --same-location NAME=EXISTING/, `name,quantity @ Mall\n${a.name},9\n`);
+      await a.ok(`${a.route}?setStock=true&sameLocation=Mall=default`, a.body);
       assert.equal((await a.ok(`GET /stocks/${a.name}`)).quantity, 9);
     },
   },

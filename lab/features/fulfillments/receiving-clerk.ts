@@ -88,10 +88,10 @@ export class ReceivingClerk {
   #import({ name, location, lines }: DeliveryNote): Promise<Reply> {
     const { clients } = this.#context;
     const spelling = clients.schedule.pick([name, name.toLowerCase()]);
-    // `newLocation` confirms that an item's first units at this location are not those that it has elsewhere.
+    // Two drawn notes may have the same rows.
     return this.#send({
       method: "POST",
-      url: `${clients.itemPath("import")}?delivery=${spelling}&location=${location}&newLocation=${location}`,
+      url: `${clients.itemPath("import")}?delivery=${spelling}&location=${location}&answer=delivery=new`,
       headers: { "content-type": "text/csv" },
       body: ["Name,Qty Received", ...lines.map((line) => `${line.name},${line.quantity}`)].join("\n"),
     });

@@ -4,6 +4,7 @@
  * a forgotten delivery could be added again.
  */
 import { type CodecValue, record, string, varint } from "../../lib/codec.ts";
+import { equalHash } from "../../lib/hash128.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
@@ -60,9 +61,27 @@ const deliveryQuery = query({
   run: (market, { foldedName }): readonly AddedDelivery[] => [findDelivery(market, foldedName) ?? []].flat(),
 });
 
+/** For how long a delivery's rows are recognized under another name. */
+const recentDeliveryDays = 7;
+
+/** Returns the latest recent delivery with these contents. Ask only a market with the rules `safeDefaultsSince`. */
+const recentDeliveryQuery = query({
+  kind: "recent-stock-delivery",
+  code: 91,
+  fields: { contents: hash },
+  row: deliveriesTable.row,
+  run(market, { contents }): readonly AddedDelivery[] {
+    const since = market.time - recentDeliveryDays * 86_400_000;
+    const same = rowsOf(market, deliveriesTable).all(
+      (delivery) => delivery.addedAt >= since && equalHash(delivery.contents, contents),
+    );
+    return same.sort((a, b) => a.addedAt - b.addedAt).slice(-1);
+  },
+});
+
 export const stockDeliveries = {
   name: "stock-deliveries",
   tables: [deliveriesTable],
   commands: [],
-  queries: [deliveryQuery],
+  queries: [deliveryQuery, recentDeliveryQuery],
 } as const satisfies Feature;

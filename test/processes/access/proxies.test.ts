@@ -206,7 +206,9 @@ for (const name of ["nginx", "caddy"] as const) {
           { length: isFullDepth ? 5_000 : 2_000 },
           (_, i) => `${name}-${i},1.50,3,${"x".repeat(1_000)}\n`,
         );
-        parseOkReply(await asShop("/stocks/import", `name,price,quantity,ignored\n${rows.join("")}`, csv));
+        parseOkReply(
+          await asShop("/stocks/import?similar=new", `name,price,quantity,ignored\n${rows.join("")}`, csv),
+        );
         const { headers, body } = await asShop("/stocks?format=csv");
         assert.equal(headers["transfer-encoding"], "chunked");
         assert.equal(body.match(new RegExp(`${name}-\\d+,`, "g"))?.length, rows.length);

@@ -19,6 +19,8 @@ import { quoteForShell } from "../../../src/lib/quote-for-shell.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "../market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
+/** The built-in items have no skus, so an import asks about new items that have none. */
+const areNew = ["--similar", "new"];
 
 async function runSubcommand(subcommand: string, ...words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await sharedMarket().run(subcommand, ...words);
@@ -39,10 +41,10 @@ test("an item export can be edited, saved as tab-separated UTF-16, and imported 
     "Preisliste;;\n;;\nArtikel;Preis;Bestand\nKäse;3,50;12\nFishCo;18,99;1\n",
   );
   assert.match(
-    await runSubcommand("import", first, "--dry-run"),
+    await runSubcommand("import", first, "--dry-run", ...areNew),
     /line 4: added Käse: priceMinor 350, quantity 12\n/,
   );
-  assert.match(await runSubcommand("import", first), /^1 added, 1 changed, 0 unchanged\n/);
+  assert.match(await runSubcommand("import", first, ...areNew), /^1 added, 1 changed, 0 unchanged\n/);
   const exported = await runSubcommand("export", "items");
   const edited = exported.replace(/^Käse(.*?),3\.5,12,/m, "Bergkäse$1,4,15,").replaceAll(",", "\t");
   const utf16 = writeTestFile("edited.txt", "");
@@ -105,7 +107,11 @@ test(
 test("`export` writes orders, payments and taxes in a time zone, with decimal commas, and texts as typed", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
-  await runSubcommand("import", writeTestFile("tea.csv", "name,price,quantity\nTaxed tea,11.90,1\n"));
+  await runSubcommand(
+    "import",
+    writeTestFile("tea.csv", "name,price,quantity\nTaxed tea,11.90,1\n"),
+    ...areNew,
+  );
   const adjustments = [{ kind: "tax", label: "VAT", amountMinor: 190, included: true }] as const;
   const placed = await client.order({
     name: "Taxed tea",
@@ -129,7 +135,9 @@ test("both `bazaar import --column` and the client library can map a file's colu
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual(
-    (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named)).split("\n"),
+    (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named, ...areNew)).split(
+      "\n",
+    ),
     [
       "line 2: added Tea: priceMinor 450, quantity 0, availableFrom 2027-03-01T08:00:00.000Z, unit kg",
       "1 added, 0 changed, 0 unchanged: a dry run, nothing was imported",
@@ -144,7 +152,10 @@ test("both `bazaar import --column` and the client library can map a file's colu
   );
   const client = new BazaarClient({ url: sharedMarket().url });
   t.after(() => client.close());
-  const result = await client.importItems(text, { columns: { name: "Ware", price: "Offer", unit: "" } });
+  const result = await client.importItems(text, {
+    similar: "new",
+    columns: { name: "Ware", price: "Offer", unit: "" },
+  });
   assert.ok(result.kind === "imported");
   assert.deepEqual([result.added, result.ignoredColumns], [1, ["unit"]]);
   assert.match(result.warnings[0]?.warning ?? "", /^1 new item starts with a stock of 0/);
@@ -160,7 +171,7 @@ test("an import is applied completely or not at all, even if the leader or a fro
   for (const [round, victim] of victims.entries()) {
     const items = Array.from({ length: rows }, (_, i) => `Round ${round} item ${i},1.5,${i % 1_000}\n`);
     const file = writeTestFile(`many-${round}.csv`, `name,price,quantity\n${items.join("")}`);
-    const importing = market.run("import", file);
+    const importing = market.run("import", file, ...areNew);
     await sleep(300 * (round + 1));
     await market.kill(victim === "leader" ? await market.leader() : victim);
     const { code } = await importing;
@@ -177,7 +188,7 @@ test("an import is applied completely or not at all, even if the leader or a fro
     );
     assert.ok(after === before + rows || (after === before && code !== 0), `${after} items after ${before}`);
     assert.match(
-      await runSubcommand("import", file),
+      await runSubcommand("import", file, ...areNew),
       new RegExp(after === before ? `^${rows} added` : `^0 added, 0 changed, ${rows} unchanged`),
     );
     before += rows;
@@ -223,7 +234,10 @@ test("a shop from `init` refuses the count of a renamed store until the command 
   };
   await importFile("name,sku,price,quantity @ Shop location\nBag,B1,5,23");
   const count = "Handle,Title,SKU,Location,On hand\nbag,Bag,B1,Mall,23\nhat,Hat,H1,Mall,1";
-  assert.match((await importFile(count, "--skip-unknown")).stderr, /Nothing was imported.*from 23 to 46/s);
+  assert.match(
+    (await importFile(count, "--skip-unknown")).stderr,
+    /Nothing was imported.*no location "Mall"/s,
+  );
   const same = await importFile(count, "--skip-unknown", "--same-location", "Mall=Shop location");
   assert.match(same.stdout, /^unknown item: line 3: "H1"\n0 added, 0 changed, 1 unchanged, 1 skipped/);
   const { secret } = JSON.parse((await market.run("key", "add", "a", "--scope", "admin", "--json")).stdout);

@@ -163,7 +163,8 @@ test(`random writes of every kind do not break retries, \`log show\`, the consol
   await send({ path: `/orders/${number}/return`, body: { lines: [{ line: 0, quantity: 1 }] } });
   await send({ path: `/orders/${number}/cancel`, body: {} });
   assert.equal(
-    (await send({ path: "/stocks/import", text: "name,price,quantity\nTea,2,9\n", type: "text/csv" })).status,
+    (await send({ path: "/stocks/import", text: "name,sku,price,quantity\nTea,T,2,9\n", type: "text/csv" }))
+      .status,
     200,
   );
 

@@ -82,7 +82,7 @@ test("the change feed attributes each stock change to the API key that made it, 
   await stock.addItem({ name: "Mate", sku: "m-1", priceMinor: 300, quantity: 5, note: "new" });
   assert.partialDeepStrictEqual(await checkout.item("Mate"), { item: { quantity: 5 } });
   await stock.changeItem("Mate", { delta: -1, note: "wet" });
-  await stock.importItems("name,price\nMate,4\n", { note: "price list" });
+  await stock.importItems("name,price\nMate,4\n", { note: "price list", similar: "new" });
   for (const name of ["Mate", { sku: "m-1" }])
     assert.partialDeepStrictEqual(await checkout.item(name), { item: { quantity: 4, priceMinor: 400 } });
   assert.equal((await checkout.item("no such")).kind, "missing");

@@ -71,7 +71,7 @@ test("the typed client manages webhooks, ships orders and imports items", async 
   assert.partialDeepStrictEqual(await client.importItems(file), { kind: "imported", added: 1, problems: [] });
   assert.partialDeepStrictEqual(await client.importItems(file), { added: 0, unchanged: 1 });
   await client.addLocation({ name: "north" });
-  const bytes = Buffer.from("name;price;quantity\nMüsli;2,50;7\n", "latin1");
+  const bytes = Buffer.from("name;sku;price;quantity\nMüsli;M;2,50;7\n", "latin1");
   assert.partialDeepStrictEqual(
     await client.importItems(bytes, { location: "north", encoding: "windows-1252" }),
     {

@@ -25,16 +25,6 @@ export const importLimits = {
   /** Maximum number of ids, names and skus that one query looks up. */
   keysPerQuery: 2_000,
   /**
-   * An import checks whether new items' names resemble those of existing items. This is the maximum number of new names
-   * to check. With `similar=new`, it also limits the existing items to compare.
-   */
-  comparedNamesMax: 20_000,
-  /**
-   * How many times an import may repeat its comparison of the file with the market. One repetition is needed if
-   * seemingly new rows turn out to be existing items with corrected names, and another to match those items' options.
-   */
-  repeatedComparisons: 2,
-  /**
    * An import's rows are sent to the market in parts of at most this encoded size and this many rows. They are small
    * because a replica checks and applies a part without yielding to other requests.
    */

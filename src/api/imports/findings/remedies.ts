@@ -22,7 +22,7 @@ export function remedy(onCommandLine: string, offered: Remedy, labelPrefix = "")
   return { ...byInterface(onCommandLine, `${labelPrefix}“${offered.label}”`), remedies: [offered] };
 }
 
-/** Builds a remedy that sets `parameter` to `value`. The command line shows it as a flag, such as `--similar same`. */
+/** Builds a remedy that sets `parameter` to `value`. The command line shows it as a flag, such as `--similar new`. */
 const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
   remedy(`${flagOf(parameter)} ${quoteForShell(value)}`, { parameter, value, label });
 
@@ -39,27 +39,15 @@ const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "C
 export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>
   remedy(commandOf(job), { parameter: "job", value: job, label: jobLabels[job] });
 
-/** The user's answers to whether items with similar titles are the same items. */
-const similarLabels = { same: "They are the same", new: "They are new" } as const;
-export const similarRemedy = (mode: keyof typeof similarLabels): Phrase =>
-  flagRemedy("similar", mode, similarLabels[mode]);
+export const newItemsRemedy = flagRemedy("similar", "new", "They are new");
 
 export const decimalRemedy = (mark: "comma" | "point"): Phrase =>
   flagRemedy("decimal", mark, `Decimal ${mark}`);
 
-/**
- * A file may put items at the location `name` while the market has their units at another location. The two names may
- * then mean one location. This remedy confirms that the locations are different, so that the stocks at both count.
- * `isNew` is true if the file would create the location `name`, and false if the market has it already.
- */
-export const newLocationRemedy = (name: string, isNew: boolean): Phrase =>
-  flagRemedy("newLocation", name, isNew ? `${name} is another place` : `Count the units at ${name} as well`);
+export const newLocationRemedy = (name: string): Phrase =>
+  flagRemedy("newLocation", name, `Add the location ${name}`);
 
-/** Offers to read the file's location `name` as the market's location `existing`. */
-export const sameLocationRemedy = (name: string, existing: string): Phrase =>
-  flagRemedy("sameLocation", `${name}=${existing}`, `${name} is ${existing}`);
-
-/** Like `sameLocationRemedy`, but the user picks the market's location. */
+/** Offers to read the file's location `name` as one of the market's, which the user picks. */
 export function askForSameLocation(name: string): Phrase {
   const label = `Read ${name} as another location`;
   const offered = { parameter: "sameLocation", value: `${name}=`, input: "location", label } as const;

@@ -14,7 +14,11 @@ import { headingKey } from "../map/heading-key.ts";
 import { confirmDoubts, type Doubt, isSettled, rivalDoubts } from "../map/mapping.ts";
 import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
-import { inferQuantityMeaning, readOnlyStockHeadings } from "./columns/quantity-meaning.ts";
+import {
+  inferQuantityMeaning,
+  onHandAtExportHeading,
+  readOnlyStockHeadings,
+} from "./columns/quantity-meaning.ts";
 import {
   asksIfInStock,
   isCodeHeading,
@@ -42,20 +46,42 @@ const searchedColumnsMax = 100;
 const textAt = (cells: Cells, index: number): string =>
   cellText((cells[index] ?? "").slice(0, testedCharactersMax));
 
+function unmappedIndexes(header: TableHeader): number[] {
+  const read = new Set([
+    ...[...header.mapping.byField.values()].flat(),
+    ...quantityColumnIndexes(header),
+    ...detectTableLayout(header).variantColumnIndexes,
+    productIdIndexOf(header),
+    header.headings.indexOf(onHandAtExportHeading),
+  ]);
+  return [...header.headings.keys()].filter((i) => !read.has(i));
+}
+
+const isKnownHeading = (heading: string, { vocabulary }: TableHeader): boolean =>
+  [vocabulary.meaningOf, isPriceHeading, isNumberingHeading, isCodeHeading].some((test) => test(heading));
+
+/** The filled columns of unknown meaning, such as `Flavour`. Two rows `Tea` that differ there are different items. */
+export function optionDoubts(header: TableHeader): ItemDoubt[] {
+  const { headings, restrictions } = header;
+  return (isExport(header) ? [] : unmappedIndexes(header))
+    .filter((i) => !isKnownHeading(headings[i] ?? "", header) && !isLineAmountHeading(headings[i] ?? ""))
+    .filter((i) => !restrictions.some(({ columnIndex }) => columnIndex === i))
+    .map((index) => ({
+      index,
+      field: "options",
+      reason: "variants",
+      when: [(cells) => Boolean(cells[index])],
+    }));
+}
+
 export async function findColumnDoubts(
   table: FoundTable<TableHeader>,
   options: ItemFileOptions,
 ): Promise<ItemDoubt[]> {
   const { header } = table;
-  const { mapping, headings } = header;
+  const { mapping } = header;
   const { job, currency } = options;
-  const read = new Set([
-    ...[...mapping.byField.values()].flat(),
-    ...quantityColumnIndexes(header),
-    productIdIndexOf(header),
-    ...detectTableLayout(header).variantColumnIndexes,
-  ]);
-  const unmapped = [...headings.keys()].filter((i) => !read.has(i));
+  const unmapped = unmappedIndexes(header);
   // The columns of an export are known, also those that are not read.
   const unknown = isExport(header) ? [] : unmapped;
   const isStockJob = job.kind !== "edit";
@@ -110,9 +136,7 @@ function quantityDoubts(
     const meansOtherUnits = replacesStock(job) && meansAvailable(index) !== meansAvailable(first);
     if (isQuantity)
       return { index, field: "quantity", reason: "rival", when: meansOtherUnits ? [] : [differs] };
-    const isKnown =
-      meaning || [isPriceHeading, isNumberingHeading, isCodeHeading].some((test) => test(heading));
-    if (isKnown || isExport(header)) return [];
+    if (isKnownHeading(heading, header) || isExport(header)) return [];
     const isInteger = (cells: Cells): boolean =>
       /^-?\d[\d.,' ]{0,8}(?: ?\p{L}+\.?)?$/u.test(textAt(cells, index));
     // Under `Amount`, which may mean units or money, `24.00` is money too.

@@ -7,7 +7,7 @@
  */
 
 import type { Finding } from "../findings/finding.ts";
-import { isReceiveOrCount, unanswered } from "../findings/job.ts";
+import { unanswered } from "../findings/job.ts";
 import { type ColumnTable, describeColumns } from "../map/column-question.ts";
 import { normalizeHeading } from "../map/heading-key.ts";
 import type { Doubt } from "../map/mapping.ts";
@@ -18,7 +18,7 @@ import { inferQuantityMeaning } from "./columns/quantity-meaning.ts";
 import type { ColumnField, UserColumnMapping } from "./columns/user-column-mapping.ts";
 import type { ItemFile, ItemFileOptions } from "./item-file.ts";
 import type { ConversionOptions, RowConversion } from "./row-conversion.ts";
-import { isOwnExport, type TableHeader } from "./table-header.ts";
+import type { TableHeader } from "./table-header.ts";
 
 /** `alsoRead` has the columns that a shop's format reads. They are known only after a pass over the rows. */
 export function describeItemColumns(
@@ -53,7 +53,6 @@ export function describeTable(
     const isIgnored = createIgnoredTest(header, conversion);
     return header.headings.filter((_, i) => isIgnored(i));
   };
-  const mayHaveUnknownOptions = !header.shop && !isOwnExport(header) && !userColumnMapping.has("options");
   return {
     table,
     shop: header.shop?.format,
@@ -62,18 +61,9 @@ export function describeTable(
     columns,
     perLocationColumns: header.perLocationColumns,
     ignoredColumns,
-    // Only a shop's export has columns that are first read with the rows, so `ignoredColumns` is complete here.
-    // A heading such as `on hand read-only` comes from Bazaar's export, and is never an option.
-    possibleOptions: mayHaveUnknownOptions
-      ? ignoredColumns().filter((one) => !one.endsWith("read-only"))
-      : [],
     skusAreProductIds:
       !userColumnMapping.has("sku") && /product ?id/.test(normalizeHeading(columns.get("sku") ?? "")),
     quantityMeaningAt: quantityMeaningByLocation(header, userColumnMapping),
-    addsLocationsWithoutAsking:
-      !isReceiveOrCount(job) &&
-      (userColumnMapping.has("location") || header.shop?.format.columns.location !== undefined),
-    mayHaveSumsOverLocations: mayHaveSumsOverLocations(header, conversion, options),
     warnings: () => unreadSheetWarnings(table),
     questions: () => [...questions, ...unanswered(job, hiddenSheetAndColumnQuestions(table, conversion))],
   };
@@ -91,19 +81,6 @@ function hiddenSheetAndColumnQuestions(table: FoundTable<TableHeader>, conversio
 function createIgnoredTest({ headings }: TableHeader, conversion: RowConversion): (i: number) => boolean {
   const indexesRead = conversion.columnIndexesRead();
   return (i) => headings[i] !== "" && !indexesRead.has(i);
-}
-
-/** Whether a quantity in the file may be an item's total over several locations, and not the stock at one location. */
-function mayHaveSumsOverLocations(
-  { columns, perLocationColumns, shop }: TableHeader,
-  { groupsRowsIntoProducts }: RowConversion,
-  { location, requireLocation }: ItemFileOptions,
-): boolean {
-  if (columns.has("location") || location !== undefined) return false;
-  // A list of products may give each item's total over all locations. A shop's export of only the stock does not.
-  if (groupsRowsIntoProducts) return !shop?.format.listsOnlyStock;
-  // Any other table is in doubt only if the request demands locations, and no heading names a location.
-  return requireLocation === true && perLocationColumns.length === 0;
 }
 
 function quantityMeaningByLocation(

@@ -36,18 +36,11 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   /** The location that the user gave for the file's quantities. */
   readonly location?: string;
-  /** Whether the request demands a location for each quantity. */
-  readonly requireLocation?: boolean;
   /**
    * Whether the import skips the rows whose item the market does not have. If so, a row with an unreadable cell is
    * still yielded as a row, because its error does not matter if its item turns out to be unknown.
    */
   readonly skipUnknown?: boolean;
-  /**
-   * The names that an earlier pass over the file has found to be corrections, as `Ceramic mug` is of the market's
-   * `Cermaic mug`. Maps the normalized name in the file to the name in the market.
-   */
-  readonly correctedNames?: ReadonlyMap<string, string>;
 }
 
 export interface ItemFile {
@@ -64,15 +57,8 @@ export interface ItemFile {
   readonly perLocationColumns: TableHeader["perLocationColumns"];
   /** Tells whether the file's quantities at a location are units on hand or available units. */
   readonly quantityMeaningAt: (location: string) => QuantityMeaning;
-  /** Whether the import may create the locations that the `location` column names, without the user's confirmation. */
-  readonly addsLocationsWithoutAsking: boolean;
   /** The headings that were ignored. Complete only after all rows have been read. */
   ignoredColumns(): readonly string[];
-  /**
-   * The ignored headings of a file that no shop or market exported. Any of them may be an option, such as a
-   * size, that distinguishes variants.
-   */
-  readonly possibleOptions: readonly string[];
   /** Every column, with its first cells and what it is read as. */
   readonly columnTable: ColumnTable;
   /** Warnings about ignored data that may have been meant for import. Complete only after all rows have been read. */
@@ -83,8 +69,6 @@ export interface ItemFile {
   readonly rowWarnings: WarningCollector;
   /** Whether the sku column was detected by a heading such as `Product ID`. Another system may reuse such ids. */
   readonly skusAreProductIds: boolean;
-  /** Whether each quantity may be the sum over several locations, as in a shop's product export. */
-  readonly mayHaveSumsOverLocations: boolean;
   /** The parsed rows. They can be iterated only once. */
   readonly rows: AsyncIterable<FileRow> | Iterable<FileRow>;
 }

@@ -13,22 +13,18 @@ import { Finding } from "../findings/finding.ts";
 import { addsToStock, baseKindOf, changesOnlyStock, isReceiveOrCount, unanswered } from "../findings/job.ts";
 import { WarningCollector } from "../findings/warning-collector.ts";
 import { columnQuestion } from "../map/column-question.ts";
-import { normalizeHeading } from "../map/heading-key.ts";
 import { headingsQuestion } from "../map/heading-search.ts";
 import { confirmDoubts } from "../map/mapping.ts";
 import { dataRecords } from "../read/data-records.ts";
 import { type FoundTable, findTable } from "../read/found-table.ts";
 import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
-import type { TableRecord } from "../read/table-records.ts";
-import { findColumnDoubts, firstLocationsDoubt } from "./column-doubts.ts";
-import { nameKey } from "./columns/exported-item.ts";
+import { findColumnDoubts, firstLocationsDoubt, optionDoubts } from "./column-doubts.ts";
 import { numberFields } from "./columns/item-fields.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { describeItemColumns, describeTable } from "./describe-table.ts";
 import { type ReadContext, readRows } from "./file-rows.ts";
 import { headerProblem } from "./header-problem.ts";
 import type { ItemFile, ItemFileOptions } from "./item-file.ts";
-import { toStoredName } from "./item-names.ts";
 import { mergeLocationRows } from "./location-rows.ts";
 import { otherJobQuestion } from "./other-job-question.ts";
 import { type ConversionOptions, prepareRowConversion, type RowConversion } from "./row-conversion.ts";
@@ -45,7 +41,7 @@ import { unitsQuestion } from "./units-question.ts";
 
 /** Returns the file with its rows ready to read, or the refusal or the questions that prevent reading them. */
 export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): Promise<ItemFile | Finding[]> {
-  const { job, currency, correctedNames, userColumnMapping = new Map() } = given;
+  const { job, currency, userColumnMapping = new Map() } = given;
   const table = await findItemTable(bytes, { ...given, userColumnMapping });
   if (table instanceof Finding) return [table];
   const { header } = table;
@@ -67,7 +63,7 @@ export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): P
   if (kind !== "edit") questions.push(...unanswered(job, [await unitsQuestion(table, given)]));
 
   // Each call starts a new pass over the file. A record is one row as a list of cells.
-  const records = () => (correctedNames?.size ? withMarketNames(table, correctedNames) : dataRecords(table));
+  const records = () => dataRecords(table);
   const decimalMark = given.decimalMark ?? (await findDecimalMark(records(), header, given));
   if (decimalMark instanceof Finding) return [decimalMark];
   // A later stage adds up an item's rows in a delivery or a count, except in a shop's export, which groups them itself.
@@ -84,6 +80,12 @@ export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): P
     rowWarnings,
     rows: mergesRows ? await mergeLocationRows(rows) : rows,
   };
+}
+
+/** Asks about the columns that may tell variants apart. Call it if a row would change an item that only a name finds. */
+export async function optionColumnsQuestion({ table }: ItemFile): Promise<Finding | undefined> {
+  const doubts = await confirmDoubts(table, table.header.mapping, optionDoubts(table.header));
+  return columnQuestion(table, await describeItemColumns(table, doubts));
 }
 
 async function findItemTable(
@@ -133,21 +135,4 @@ function createReadContext(
     nonItemDetector: mayHaveTotals ? createNonItemDetector(header, addsToStock(job)) : undefined,
     stockDetailsReader: needsStockDetails ? createStockDetailsReader(header, options) : undefined,
   };
-}
-
-/**
- * Yields the records with the market's spelling of each corrected name. If the file says `Ceramic mug` for the market's
- * `Cermaic mug`, the row thus finds that item, instead of adding a second one.
- */
-async function* withMarketNames(
-  table: FoundTable<TableHeader>,
-  correctedNames: ReadonlyMap<string, string>,
-): AsyncIterable<TableRecord> {
-  const { columns, headings } = table.header;
-  // Under `Parent`, a variant may give the name of its product.
-  const parentIndex = headings.map(normalizeHeading).indexOf("parent");
-  const nameIndexes = [columns.get("name"), columns.get("product"), parentIndex];
-  const respell = (cell: string, columnIndex: number): string =>
-    (nameIndexes.includes(columnIndex) && correctedNames.get(nameKey(toStoredName(cell)))) || cell;
-  for await (const record of dataRecords(table)) yield { ...record, cells: record.cells.map(respell) };
 }

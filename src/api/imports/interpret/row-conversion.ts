@@ -10,6 +10,7 @@
 
 import { isReceiveOrCount, type Job } from "../findings/job.ts";
 import type { TableRecord } from "../read/table-records.ts";
+import { onHandAtExportHeading } from "./columns/quantity-meaning.ts";
 import type { UserColumnMapping } from "./columns/user-column-mapping.ts";
 import { pickCells } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
@@ -46,11 +47,12 @@ export async function prepareRowConversion(
     for await (const { cells } of records()) scanner.prescan(cells, pickCells(cells, header).cells);
   };
   const isShopExport = header.shop !== undefined;
-  const layout = detectTableLayout(header);
+  const layout = detectTableLayout(header, job.answers.get("product-row") === "item");
   const isGenericTable = !isShopExport && !isOwnExport(header);
   // The indexes of the columns that count as read, whichever converter is chosen.
   const alwaysRead = [
     ...header.columns.values(),
+    header.headings.indexOf(onHandAtExportHeading),
     ...(header.mapping.byField.get("bin") ?? []),
     ...(isGenericTable ? layout.variantColumnIndexes : []),
     ...header.perLocationColumns.map(({ columnIndex }) => columnIndex),

@@ -11,6 +11,7 @@ import { totalWordPattern } from "../cells/total-words.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
+import { onHandAtExportHeading } from "./columns/quantity-meaning.ts";
 import { textCharactersMax } from "./columns/row-texts.ts";
 import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings.ts";
 import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
@@ -18,7 +19,7 @@ import { isExport, quantityColumnIndexes, type TableHeader } from "./table-heade
 type Cells = readonly string[];
 export type StockDetailsReader = (
   cells: Cells,
-) => Pick<ItemFileRow, "bin" | "binLocation" | "labels" | "unitOfMeasure">;
+) => Pick<ItemFileRow, "bin" | "binLocation" | "labels" | "onHandAtExport" | "unitOfMeasure">;
 export type NonItemDetector = (cells: Cells) => { readonly skipReason: string } | Finding | undefined;
 
 /** Maximum number of columns that are read for each kind of stock detail. This bounds the work for each row. */
@@ -64,6 +65,7 @@ export function createStockDetailsReader(
   const otherLabelIndexes = findColumns(
     (heading) => ["sku", "name", "description"].includes(meaningOf(heading) ?? "") || isCodeHeading(heading),
   );
+  const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
   const labelIndexes = [
     ...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], otherLabelIndexes].flat()),
   ];
@@ -76,7 +78,9 @@ export function createStockDetailsReader(
     const unitOfMeasure = unitOfMeasureIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
     // A shop platform's export gets no labels, because its titles name products and not their variants.
     const filledLabelIndexes = header.shop ? [] : labelIndexes.filter((i) => cells[i]);
+    const onHandAtExport = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
     return {
+      ...(onHandAtExport !== undefined && { onHandAtExport }),
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       ...(unitOfMeasure && { unitOfMeasure }),
       labels: filledLabelIndexes.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),

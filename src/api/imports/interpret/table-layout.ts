@@ -26,7 +26,10 @@ export interface TableLayout extends RowLayout {
   readonly variantColumnIndexes: readonly number[];
 }
 
-export function detectTableLayout({ readableHeadings, mapping, columns }: TableHeader): TableLayout {
+export function detectTableLayout(
+  { readableHeadings, mapping, columns }: TableHeader,
+  productRowsAreItems = false,
+): TableLayout {
   const headings = readableHeadings.map((heading, i) => heading || `Column ${i + 1}`);
   const { columnIndexOf: indexOf } = createShopHeader(createShopFormat(genericTableFormat), headings);
   // The column `options` beside a column `product` is read as a field, and needs no layout.
@@ -36,7 +39,12 @@ export function detectTableLayout({ readableHeadings, mapping, columns }: TableH
   const typed = typedOptionsHeadings.filter(isMapped);
   const covered = [...known.flat(), ...typed].map(indexOf);
   const others = mapped.filter((i) => !covered.includes(i)).map((i) => ["", headings[i] ?? ""] as const);
-  const layout = { ...genericTableFormat, options: [...known, ...others], typedOptionsHeadings: typed };
+  const layout = {
+    ...genericTableFormat,
+    options: [...known, ...others],
+    typedOptionsHeadings: typed,
+    productRowsAreItems,
+  };
   const parentIndexes = columns.has("product") ? [] : layout.parent.flatMap((one) => indexOf(one) ?? []);
   return {
     ...layout,

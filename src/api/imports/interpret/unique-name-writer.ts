@@ -69,7 +69,8 @@ export class UniqueNameWriter {
   writeNames(cells: FieldTexts, item: ShopItem, warn: AddRowWarning): ItemAndProductNames | undefined {
     const { variant, pool } = item;
     // `owner` identifies this item among the file's items. `item.id` is empty if the sku alone identifies the item.
-    const owner = item.id || cells.sku || "";
+    // Two skus are two items, even if their product and options are the same.
+    const owner = variant ? `${item.id} ${cells.sku ?? ""}` : item.id || cells.sku || "";
     this.#claimOrClearSku(cells, owner, warn);
     const rowName = shortenWithWarning(cleanCellText(cells.name ?? ""), "name", warn);
     const variantNames = variant && this.#writeProductAndOptions(cells, variant, warn);

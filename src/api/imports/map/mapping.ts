@@ -29,6 +29,7 @@ export const doubtReasons = {
   numbers: "has integers, which may be the units",
   skus: "has skus of your items",
   locations: "may name locations",
+  variants: "may tell variants apart, which a name alone does not",
   heading: "has a heading that may mean cents, another currency or several units",
   cells: "has cells that do not fit its heading",
 } as const;

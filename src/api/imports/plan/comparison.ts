@@ -7,10 +7,9 @@
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
 import type { ItemDefinition } from "../../../market/definition/definition.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
-import { Finding, finding } from "../findings/finding.ts";
-import { countSheetHeadings } from "../interpret/columns/quantity-meaning.ts";
+import type { Finding } from "../findings/finding.ts";
+import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import type { NameCorrections } from "../match/corrected-names.ts";
 import type { ImportLocations } from "../match/import-locations.ts";
 import type { LinksChange } from "./link-comparison.ts";
 import type { StockOptions } from "./stock-comparison.ts";
@@ -35,11 +34,6 @@ export interface ComparisonContext extends StockOptions {
   readonly shopExportKind?: "products" | "stock";
   /** Whether a row that matches no item is skipped, instead of adding an item. */
   readonly skipUnknown?: boolean;
-  /**
-   * The existing items that rows stand for although the file has corrected their names or options, keyed by the
-   * row's line number. An earlier pass over the file has found them.
-   */
-  readonly correctedItems?: NameCorrections["items"];
 }
 
 /** Returns the part of the `ComparisonContext` that follows from the file's headings. */
@@ -50,9 +44,7 @@ export function contextFromHeadings(file: ItemFile, locations: ImportLocations) 
   return {
     columns: new Set(columns.keys()),
     skusAreProductIds: file.skusAreProductIds,
-    mayHaveSumsOverLocations: file.mayHaveSumsOverLocations,
-    // The count sheet is a form for counting the stock, which Bazaar exports. It is recognized by its exact headings.
-    isCountSheet: file.table.header.headings.join() === countSheetHeadings.join() && columns.has("location"),
+    isCountSheet: isCountSheet(file.table.header.headings) && columns.has("location"),
     notForSaleLocations: locations.notForSaleNames,
     // Says what the file's quantities at a location count, such as the units on hand or only the available units.
     quantityMeaningAt: (location: string) =>
@@ -76,33 +68,23 @@ export type ItemEdit = Omit<
   "kind" | "item" | "supplied" | keyof LinksChange
 >;
 
-/** What the import does with a row. `links` are the changes to the item's product and to its bundle components. */
-export type RowComparison =
-  | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange }
-  | {
-      readonly kind: "changed" | "unchanged";
-      readonly item: ItemRow;
-      readonly edit: ItemEdit;
-      readonly links: LinksChange;
-      /** Whether the row's quantity differs from the stock, but the user has not asked to replace the stock. */
-      readonly isQuantityIgnored: boolean;
-      /** A warning that the reply lists for this row by itself. */
-      readonly warning?: Finding;
-      /** A warning that reads the same for all rows with the same cause. The reply lists it only once. */
-      readonly sharedWarning?: Finding;
-    }
-  | { readonly kind: "skipped"; readonly sharedWarning: Finding }
-  // The row matches no item, and is left out because of `skipUnknown`. The reply lists such rows separately.
-  | { readonly kind: "skipped-unknown" }
-  | Finding;
+/** `links` are the changes to the item's product and to its bundle components. */
+export interface ExistingItemDifference {
+  readonly kind: "changed" | "unchanged";
+  readonly item: ItemRow;
+  readonly edit: ItemEdit;
+  readonly links: LinksChange;
+  /** Whether the row's quantity differs from the stock, but the user has not asked to replace the stock. */
+  readonly isQuantityIgnored: boolean;
+  /** A warning that the reply lists for this row by itself. */
+  readonly warning?: Finding;
+  /** A warning that reads the same for all rows with the same cause. The reply lists it only once. */
+  readonly sharedWarning?: Finding;
+}
 
-/** A `RowComparison` of the kind "added", "changed" or "unchanged". Only these kinds have `links`. */
-export type ItemDifference = Extract<RowComparison, { readonly links: LinksChange }>;
-export type ExistingItemDifference = Exclude<ItemDifference, { kind: "added" }>;
+export type ItemDifference =
+  | ExistingItemDifference
+  | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange };
 
-export const kindOf = (compared: RowComparison) => (compared instanceof Finding ? "finding" : compared.kind);
-
-export const skippedRow = (reason: string): RowComparison => ({
-  kind: "skipped",
-  sharedWarning: finding.skippedRow`The row is skipped, because ${reason}.`,
-});
+/** A row is skipped if it is "unknown" and the request has `skipUnknown`, or if a shop lists it with "no price". */
+export type RowComparison = ItemDifference | "unknown" | "no price" | Finding;

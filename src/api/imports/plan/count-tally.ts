@@ -6,7 +6,7 @@
  * Rows are *ambiguous* if it is unclear how they add up: 3, 4 and 7 may be three bins, or two bins and their subtotal.
  */
 
-import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Answers } from "../findings/job.ts";
@@ -18,6 +18,7 @@ import {
   rowQuantities,
   toRowStocks,
 } from "../interpret/columns/item-row.ts";
+import type { RowQuestions } from "../match/row-questions.ts";
 import type { ItemDifference } from "./comparison.ts";
 import { noLinksChange } from "./link-comparison.ts";
 import { type CountedGroup, countedUnits, hasBin, repeatedCountQuestions } from "./repeated-counts.ts";
@@ -72,6 +73,31 @@ function mergeRows(rows: CountedItem["rows"], totals: readonly LocationQuantity[
   };
 }
 
+const movedAnswers = {
+  skip: "Leave these rows out: I will count them again",
+  counted: "I counted them after they had moved",
+};
+const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
+
+/**
+ * Our count sheet records what was on hand. If units have left or arrived since, the count may be from before that,
+ * and would undo it. A count that changes nothing is harmless.
+ */
+function movedSinceExport(
+  item: ItemRow,
+  rows: CountedItem["rows"],
+  { location, quantity }: LocationQuantity,
+) {
+  const now = onHand(stockAt(item, location));
+  const row = rows.find(
+    (one) => (one.onHandAtExport ?? now) !== now && rowQuantities(one).some((at) => at.location === location),
+  );
+  if (row === undefined || quantity === now) return undefined;
+  const question = (): Finding =>
+    finding.movedStock`${{ item: item.name }} had ${{ before: row.onHandAtExport }} units on hand at ${{ location }} when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
+  return { line: row.line, location, question };
+}
+
 export class CountTally {
   readonly #answers: Answers;
   readonly #isLocationKnownForFile: boolean;
@@ -107,15 +133,19 @@ export class CountTally {
 
   /**
    * Yields each item's change or problem, and then the questions about ambiguous rows. For an item with ambiguous rows,
-   * it yields the placeholder `ambiguous`, so that the caller can give the event loop a turn after any item.
+   * it yields the placeholder `waits`, so that the caller can give the event loop a turn after any item.
    */
-  *changes(options: StockOptions): Iterable<CountedChange | Finding | "ambiguous"> {
+  *changes(options: StockOptions, questions: RowQuestions): Iterable<CountedChange | Finding | "waits"> {
     for (const entry of this.#items.values())
-      if (entry.rows.some(hasCount)) yield this.#compare(entry, options);
+      if (entry.rows.some(hasCount)) yield this.#compare(entry, options, questions);
     yield* repeatedCountQuestions(this.#ambiguousGroups, this.#answers);
   }
 
-  #compare({ item, rows }: CountedItem, options: StockOptions): CountedChange | Finding | "ambiguous" {
+  #compare(
+    { item, rows }: CountedItem,
+    options: StockOptions,
+    questions: RowQuestions,
+  ): CountedChange | Finding | "waits" {
     const rowWithoutLocation = rows.find(lacksLocation);
     if (
       rowWithoutLocation &&
@@ -145,8 +175,15 @@ export class CountTally {
       return [];
     });
     const hasAmbiguousLocation = totals.length < countsByLocation.size;
-    if (hasAmbiguousLocation) return "ambiguous";
-    const row = mergeRows(rows, totals);
+    if (hasAmbiguousLocation) return "waits";
+    const moved = totals.flatMap((total) => movedSinceExport(item, rows, total) ?? []);
+    const [answer] = moved.map((one) => questions.ask("moved", one.line, movedAnswers, one.question));
+    if (moved.length > 0 && answer === undefined) return "waits";
+    const skipped = answer === "skip" ? moved.map(({ location }) => location) : [];
+    const row = mergeRows(
+      rows,
+      totals.filter(({ location }) => !skipped.includes(location)),
+    );
     // A counted number means the units on hand, including those reserved for buyers. Only a column with a heading such
     // as `Available` leaves the reserved units out.
     const quantityMeaningAt = (location: string) =>
@@ -155,6 +192,7 @@ export class CountTally {
     if (compared instanceof Finding) return compared.at(row.line);
     const { change: edit, ...rest } = compared;
     const kind = Object.keys(edit).length > 0 ? "changed" : "unchanged";
-    return { row, difference: { kind, item, edit, links: noLinksChange, ...rest } };
+    const warning = skipped.length > 0 && { sharedWarning: movedWarning };
+    return { row, difference: { kind, item, edit, links: noLinksChange, ...rest, ...warning } };
   }
 }

@@ -2,11 +2,11 @@
  * Adds up the rows of an imported delivery note, whose units are added to the stock.
  *
  * The market stores each delivery's name with a digest of its rows. If the name is used again, the digest tells a
- * harmless repetition of the import from a different file.
+ * harmless repetition of the import from a different file. It also reveals a repetition under another name.
  */
 
 import type { AddedDelivery, StockDelivery } from "../../../features/imports/deliveries.ts";
-import { equalHash, HashSum, hash128 } from "../../../lib/hash128.ts";
+import { equalHash, type Hash128, HashSum, hash128 } from "../../../lib/hash128.ts";
 import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { type Finding, finding } from "../findings/finding.ts";
@@ -33,6 +33,12 @@ const nonZeroQuantities = (row: ItemFileRow) => rowQuantities(row).filter(({ qua
 export const foldDeliveryName = (name: string): string =>
   name.normalize("NFKC").toLowerCase().trim().replace(/\s+/g, " ");
 
+/** A digest has one hash for each item and location, so the hash of the previous sum is replaced. */
+function replaceUnits(digest: HashSum, key: string, before: number, after: number): void {
+  if (before > 0) digest.subtract(hash128(Buffer.from(key + before)));
+  digest.add(hash128(Buffer.from(key + after)));
+}
+
 /**
  * A row is *listed* if it stands in the file, and its units are *received* if it also matches an item. Pass every row
  * to `addListedRow`, and each that matches to `addMatchedRow`. Then `changes` yields what to add to the stock.
@@ -46,6 +52,9 @@ export class DeliveryTally {
   readonly #isLocationKnownForFile: boolean;
   readonly #listedByItemAndLocation = new Map<string, number>();
   readonly #digest = new HashSum();
+  /** The digest that the rows would have at `default`. It is used only if they all have the same location. */
+  readonly #digestAtDefault = new HashSum();
+  readonly #listedLocations = new Set<string>();
   readonly #receivedByItemId = new Map<number, ReceivedItem>();
   #receivedUnits = 0;
 
@@ -75,11 +84,13 @@ export class DeliveryTally {
     const options = row.optionColumnsIdentity?.options ?? row.options ?? [];
     const itemKey = sku ?? [row.name ?? "", optionsLabel(options)].map(nameKey);
     for (const { location, quantity } of nonZeroQuantities(row)) {
-      const key = JSON.stringify([itemKey, nameKey(location)]);
+      const keyAt = (name: string): string => JSON.stringify([itemKey, nameKey(name)]);
+      const key = keyAt(location);
       const before = this.#listedByItemAndLocation.get(key) ?? 0;
-      // The digest has one hash for each item and location, so replace the hash of the previous sum.
-      if (before > 0) this.#digest.subtract(hash128(Buffer.from(key + before)));
-      this.#digest.add(hash128(Buffer.from(key + (before + quantity))));
+      replaceUnits(this.#digest, key, before, before + quantity);
+      if (location !== defaultLocation)
+        replaceUnits(this.#digestAtDefault, keyAt(defaultLocation), before, before + quantity);
+      this.#listedLocations.add(location);
       this.#listedByItemAndLocation.set(key, before + quantity);
       this.listedUnits += quantity;
     }
@@ -132,19 +143,29 @@ export class DeliveryTally {
     }
   }
 
+  /**
+   * The digests that an earlier import of these rows may have stored. The first is stored now. It leaves out a note's
+   * single location, which the user may choose differently the next time. Bazaar 1.0 stored the last.
+   */
+  get digests(): readonly [Hash128, ...Hash128[]] {
+    const isAtOtherLocation = this.#listedLocations.size === 1 && !this.#listedLocations.has(defaultLocation);
+    return isAtOtherLocation ? [this.#digestAtDefault.value(), this.#digest.value()] : [this.#digest.value()];
+  }
+
   /** What the market stores about this delivery. `contents` is the digest. */
   get deliveryToStore(): StockDelivery {
     const name = this.#name;
     return {
       foldedName: foldDeliveryName(name),
       name,
-      contents: this.#digest.value(),
+      contents: this.digests[0],
       units: this.#receivedUnits,
     };
   }
 
   /** Whether the name was used for other contents. Valid after all rows are in the digest. */
   get differsFromEarlier(): boolean {
-    return this.earlier !== undefined && !equalHash(this.earlier.contents, this.#digest.value());
+    const { earlier } = this;
+    return earlier !== undefined && !this.digests.some((digest) => equalHash(earlier.contents, digest));
   }
 }

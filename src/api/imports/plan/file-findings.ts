@@ -29,20 +29,19 @@ export interface RowSurvey {
  * `other-job` asks whether the file is really a delivery or a count. To that one, the function
  * adds a sentence about the selling prices that the import would change.
  *
- * `totals` counts the rows by outcome: added, changed, unchanged and so on. `decimals` is the number of decimal places
- * of the market's currency.
+ * `decimals` is the number of decimal places of the market's currency.
  */
 export function fileQuestions(
   file: ItemFile,
   { priceChanges }: RowSurvey,
-  totals: PlanReport["totals"],
+  hasExistingItems: boolean,
   decimals: number,
 ): Finding[] {
   return file.questions().flatMap((question) => {
     const { code, words, details } = question;
     if (code !== "other-job") return question;
     // If no row matches an existing item, the file can be neither a delivery nor a count, so the question is dropped.
-    if (totals.changed + totals.unchanged === 0) return [];
+    if (!hasExistingItems) return [];
     const [first] = priceChanges;
     const count = priceChanges.length;
     if (first === undefined) return question;

@@ -28,7 +28,7 @@ const [a, b] = items.map((item) => formatExportedCell(item, "here"));
 async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
   assert.ok(!Array.isArray(file));
-  const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax };
+  const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax, areItemsNew: true };
   const made = new ImportPlan(
     file,
     options,

@@ -7,8 +7,9 @@ import { formatExportedCell, parseExportedCell } from "../interpret/columns/expo
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
 import { CandidateItems } from "../match/candidate-items.ts";
-import type { RowComparison } from "./comparison.ts";
-import { findItemAndCompare } from "./item-comparison.ts";
+import { matchByKeys } from "../match/key-match.ts";
+import type { ComparisonContext, RowComparison } from "./comparison.ts";
+import { compareWithMatch } from "./item-comparison.ts";
 
 const cheese: ItemRow = {
   ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
@@ -33,6 +34,15 @@ function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
   };
 }
 
+function findItemAndCompare(
+  row: ItemFileRow,
+  items: CandidateItems,
+  context: ComparisonContext,
+): RowComparison {
+  const match = matchByKeys(row, items, context.market);
+  return match instanceof Finding ? match : compareWithMatch(row, match, context);
+}
+
 function compareWithMarket(
   row: ItemFileRow,
   now: Partial<ItemRow> = {},
@@ -50,7 +60,13 @@ function compareWithMarket(
 }
 
 const editOrProblem = (compared: RowComparison): unknown =>
-  compared instanceof Finding ? compared.words.message : "edit" in compared ? compared.edit : compared.kind;
+  compared instanceof Finding
+    ? compared.words.message
+    : typeof compared === "string"
+      ? compared
+      : "edit" in compared
+        ? compared.edit
+        : compared.kind;
 
 test("importing an exported row changes only the cells that the user edited, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };

@@ -17,7 +17,7 @@ import { skipUnknown as skipUnknownRemedy } from "../findings/remedies.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
-import { type ComparisonContext, type RowComparison, skippedRow } from "./comparison.ts";
+import type { ComparisonContext, RowComparison } from "./comparison.ts";
 import { newItemTerms } from "./item-terms.ts";
 import { changedLinks } from "./link-comparison.ts";
 import { newStockProblem } from "./stock-comparison.ts";
@@ -30,12 +30,11 @@ export function planNewItem(row: ItemFileRow, context: ComparisonContext): RowCo
   const { name, sku, priceMinor } = row;
   // A sku that a spreadsheet has corrupted may belong to an existing item, so this check precedes `skipUnknown`.
   if (sku !== undefined && isCorruptedCode(sku)) return corruptedSkuProblem(sku);
-  if (context.skipUnknown) return { kind: "skipped-unknown" };
+  if (context.skipUnknown) return "unknown";
   const refusal = stockOnlyProblem(row, context);
   if (refusal !== undefined) return refusal;
   // In a shop's export of products, an empty price cell only skips the row.
-  if (shopExportKind === "products" && priceMinor === undefined && columns.has("price"))
-    return skippedRow("it has no price");
+  if (shopExportKind === "products" && priceMinor === undefined && columns.has("price")) return "no price";
   if (name === undefined)
     return finding.unknownItem`There is no item with the sku ${{ sku: sku ?? "" }}, and the row cannot add it without a name. ${supplyAdvice("name", columns.has("name"))} ${skipAdvice}`;
   if (priceMinor === undefined) {

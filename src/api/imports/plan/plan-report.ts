@@ -19,7 +19,7 @@ export class PlanReport {
     this.preview.add(line, difference);
   }
 
-  addSkippedUnknown({ line, name, sku }: ItemFileRow): void {
+  addSkippedUnknown({ line, name, sku }: ItemFileRow): undefined {
     if (++this.skippedUnknown.count <= importLimits.listedUnknownRowsMax)
       this.skippedUnknown.rows.push({ line, ...(name && { name }), ...(sku && { sku }) });
     this.totals.skipped++;

@@ -14,6 +14,7 @@ import {
   defaultLocation,
   type LocationStock,
   netStockAdjustment,
+  onHand,
   ownQuantity,
   stockAt,
 } from "../../../market/items/item-stock.ts";
@@ -111,6 +112,8 @@ export function compareStocks(
   emptyUnstockedLocations(draft, toApply.stocks);
   const raiseProblem = draft.addedForSale > 0 ? checkRaisedStock(draft, mode) : undefined;
   if (raiseProblem) return raiseProblem;
+  const surplus = mode === "edit" && asksToReplace(options) ? exportSurplusProblem(draft) : undefined;
+  if (surplus) return surplus;
 
   const { changes, isQuantityIgnored, sharedWarning } = draft;
   return { change: toStockChange(changes), isQuantityIgnored, ...(sharedWarning && { sharedWarning }) };
@@ -163,6 +166,23 @@ function editStock(
   if (adjustedSinceExport !== 0)
     return finding.outdatedExport`The stock of ${itemAtLocation} was changed since this file was exported: it was adjusted by ${{ since: adjustedSinceExport }}, not counting orders. Export again, and repeat the edit.`;
   return addChange(draft, location, stockAt(item, location), delta, itemAtLocation);
+}
+
+/**
+ * Refuses to replace the stock from an export, if an item would keep more units than its cell says. For example, the
+ * export had 5 units, and the stock has since risen to 6. A cell edited to 7 then leaves 6 + 2 = 8 units.
+ */
+function exportSurplusProblem({ row, item, changes }: Draft): Finding | undefined {
+  for (const { location, quantity } of rowQuantities(row)) {
+    const stock = stockAt(item, location);
+    // An unedited cell still holds the available units. In an edited one, the user may have counted the whole shelf.
+    const isEdited = quantity !== row.exported?.stockAt(location).quantity;
+    const delta = changes.find((one) => one.location === location)?.delta ?? 0;
+    const after = (isEdited ? onHand(stock) : stock.quantity) + delta;
+    if (after > quantity)
+      return finding.countSurplus`${{ item: item.name }} ends with ${{ after }} units where the file has ${{ quantity }}, because only the edits of an export are applied, as differences. ${countedExportAdvice} Otherwise import without ${setStockParameter}.`;
+  }
+  return undefined;
 }
 
 /** Names the item and the location for a message. The location is left out if the item has only `default`. */
@@ -229,7 +249,7 @@ const stockLimitProblem = (quantity: number, maxStock: number): Finding =>
  * Advice for a user who may have typed a stock count into Bazaar's export. The quantities that were not edited are free
  * units. A count would read them as units on hand, and would deduct the reserved units a second time.
  */
-export const countedExportAdvice = phrase`If you counted the shelf, empty the quantities that you did not count, and use ${jobRemedy("count")}.`;
+const countedExportAdvice = phrase`If you counted the shelf, empty the quantities that you did not count, and use ${jobRemedy("count")}.`;
 
 /** Names the parameter `setStock` in a message, and attaches the remedy of importing without that parameter. */
 export const setStockParameter = without("setStock");

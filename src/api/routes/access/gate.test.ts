@@ -273,7 +273,7 @@ describe("authentication and authorization of requests", { concurrency: true }, 
     const file = {
       method: "POST",
       headers: { ...localTokenHeaders, "content-type": "text/csv" },
-      body: "name,price,quantity\nTea,2,9\n",
+      body: "name,sku,price,quantity\nTea,T,2,9\n",
     };
     assert.deepEqual(statusAndReason(await world.get("/stocks/import?note=spring", file)), okOutcome);
     const feed = async (query = "") => {

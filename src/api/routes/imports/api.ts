@@ -134,7 +134,7 @@ const importSummarySchema = namedSchema(
         array(reply({ line: integer }, { name: string, sku: string })),
       ),
       doubtfulLocations: describe(
-        "Locations in the file that may be existing ones under another name. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others.",
+        "Locations in the file that the market does not have. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others.",
         array(string),
       ),
     },

@@ -57,7 +57,7 @@ test("a refused delivery adds nothing, and leaves its name free", async (t) => {
     ["name,price,qty\nNew,1,1", /a delivery adds no items/],
     ["name,qty\nBox,1", /no stock of its own/],
     ["name,qty\nHat,1", /Say where its units arrived/],
-    ["name,qty,location\nHat,1,nroth", /Did you mean "north"/],
+    ["name,qty,location\nHat,1,nroth", /Choose one of "default", "north"/],
     ["name,sku,qty\nMug,MUG-2,1", /has the sku "MUG-1"/],
     ["sku,qty,qty received\nMUG-1,12,", /qty received/],
     ["sku,shipped,received\nMUG-1,12,11", /shipped.*received/],
@@ -84,7 +84,11 @@ test("a delivery changes only the stock, and finds variants by their options", a
   }));
   const rows = ["Tee,S,2", "Tee,M,4", "Tee,S,3", "Mug,,1"].map((row) => `${row},50,0.123,no,theirs,A7`);
   const headings = "name,size,qty received,quantity,price (JPY),active,description,location";
-  await importSuccessfully(world, [headings, ...rows].join("\n"), "?delivery=A&column=quantity=3");
+  await importSuccessfully(
+    world,
+    [headings, ...rows].join("\n"),
+    "?delivery=A&column=quantity=3&column=ignore=active",
+  );
   assert.deepEqual(await allItems(world), expected);
 });
 
@@ -141,14 +145,21 @@ test("each name adds its first file once, however the file is saved, and whateve
         : `sku,location,received\n${units.map((unit) => `${shelves[unit]},1`).join("\n")}`;
       const [item, from] = shelves[sold] ?? [];
       const [{ body }] = await Promise.all([
-        postImport(world, text, `?delivery=${run}${encodeURIComponent(name)}&dryRun=${dryRun}`),
+        postImport(
+          world,
+          text,
+          `?delivery=${run}${encodeURIComponent(name)}&dryRun=${dryRun}&answer=delivery=new`,
+        ),
         world.post("/orders", { name: item, quantity: 1, type: "buy", from: [from] }),
       ]);
       const key = name.trim().toLowerCase();
       const first = firstFiles.get(key);
-      assert.equal(body.error?.reason, first && first !== `${sums}` ? "delivery-name-taken" : undefined);
+      // A note that has only one location is the same note at any other.
+      const hasOneLocation = new Set(units.map((unit) => unit % 2)).size === 1;
+      const contents = hasOneLocation ? `${units.map((unit) => unit >> 1).sort()}` : `at ${sums}`;
+      assert.equal(body.error?.reason, first && first !== contents ? "delivery-name-taken" : undefined);
       const adds = first === undefined && !dryRun;
-      if (adds) firstFiles.set(key, `${sums}`);
+      if (adds) firstFiles.set(key, contents);
       expected = expected.map((before, i) => before + (adds ? (sums[i] ?? 0) : 0) - Number(i === sold));
     }
     for (const [i, [item, name]] of shelves.entries())

@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import {
-  allItems,
-  importErrorMessage,
-  importSuccessfully,
-  importWarnings,
-  setStockQuery,
-} from "./import.test-support.ts";
+import { allItems, importErrorMessage, importSuccessfully, setStockQuery } from "./import.test-support.ts";
 
 test("a row whose sku and options mean different items is refused", async (t) => {
   const world = await startWorldForTest(t);
@@ -20,7 +14,7 @@ test("a row whose sku and options mean different items is refused", async (t) =>
     );
   assert.deepEqual(await allItems(world), before);
   const renamed = "name,sku,size,quantity\nSock,K1,Small,9";
-  assert.match(await importWarnings(world, renamed, setStockQuery), /size or other options differ/);
+  assert.equal((await importSuccessfully(world, renamed, setStockQuery)).added, 0);
 });
 
 test("variants whose parent may be either of two products are refused", async (t) => {

@@ -75,7 +75,7 @@ for (const [format, file, off, on] of files)
   test(`${format}: an unpublished item is hidden, and only a shop system's export publishes it`, async (t) => {
     const world = await startWorldForTest(t);
     const expect = async (status: string, state: string): Promise<void> => {
-      await importSuccessfully(world, file.replace(/(?<=,)\?/, status));
+      await importSuccessfully(world, file.replace(/(?<=,)\?/, status), "?answer=product-row=skip");
       assert.deepEqual([...new Set(await statesOf(world))], [state], `after "${status}"`);
     };
     for (const status of off.split("|")) {

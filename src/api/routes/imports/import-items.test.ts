@@ -28,7 +28,10 @@ async function postImport(
   file: string,
   query = "",
 ): Promise<{ readonly answer: Answer; readonly reply: ImportReply }> {
-  const answer = await fetchAnswer(`${world.url}/stocks/import${query}`, { method: "POST", body: file });
+  const answer = await fetchAnswer(`${world.url}/stocks/import?similar=new${query.replace("?", "&")}`, {
+    method: "POST",
+    body: file,
+  });
   return { answer, reply: answer.body.data as unknown as ImportReply };
 }
 

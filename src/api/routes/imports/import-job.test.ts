@@ -68,7 +68,7 @@ test("a delivery note changes a selling price only after the user insists on edi
   assert.equal(await price(), 12.9);
   await answer(priced, "?job=edit", "job=edit");
   assert.equal(await price(), 4.1);
-  await answer("Name,Qty Received,Price\nTeapot,12,4.10", "?job=edit");
+  await answer("Name,Qty Received,Price\nTeapot,12,4.10", "?job=edit&similar=new");
 });
 
 test("the hidden rows of a filtered workbook are a question", async (t) => {
@@ -157,8 +157,7 @@ test("a count keeps locations apart, and asks where their units may be the same"
   const { world, stocks, answer } = await openShop(t);
   await importSuccessfully(world, "sku,quantity @ north\nCUP-1,0", "?newLocation=north");
   const north = "SKU,Location,Bin,Count\nMUG-1,north,A,6\nMUG-1,North,B,1";
-  assert.match(await importErrorMessage(world, north, count), /--new-location north/);
-  await answer(north, `${count}&newLocation=north`);
+  await answer(north, count);
   assert.deepEqual(await stocks(), [20, 50]);
   assert.match(
     await importErrorMessage(world, `${north}\nMUG-1,,,7`, count),

@@ -92,7 +92,10 @@ test("a sku and a size that name different variants are a question", async (t) =
   const { follow } = await openShop(t);
   const file = "SKU,Size,Qty\nSH-S,S,1\nSH-S,L,2";
   assert.deepEqual(await follow(file, receive, "variant-conflict", "variant=options"), [11, 12, 10]);
-  assert.deepEqual(await follow(file, `${receive}2`, "variant-conflict", "variant=sku"), [14, 12, 10]);
+  assert.deepEqual(
+    await follow(file, `${receive}2&answer=delivery=new`, "variant-conflict", "variant=sku"),
+    [14, 12, 10],
+  );
 });
 
 test("a count that was typed under an export's `on hand read-only` can be read", async (t) => {

@@ -81,7 +81,7 @@ export const importOptions = {
     queryBoolean,
   ),
   similar: parameter(
-    "What to do if a row's title nearly matches an existing item's, for example because you corrected a typo. `ask` refuses the file, `same` updates the existing item, and `new` adds a new item. Default: `ask`.",
+    "Bazaar asks before it adds items that no skus tell from your existing ones, because a corrected name would double the stock. `new` answers that they are new. `ask` and `same` do not answer. Default: `ask`.",
     oneOfWords(...similarRowModes),
   ),
   decimal: parameter(
@@ -91,7 +91,7 @@ export const importOptions = {
   column: columnParameter(itemColumnFields, "price", "Regular price"),
   location: parameter("The location for rows that do not name one. Default: `default`.", text),
   newLocation: repeatedParameter(
-    "If a file lists your items at a location where they were not stocked before, Bazaar may ask whether that is an existing location under another name. Send the location's name here to confirm that it is a different place. A count (`job=count`) cannot add locations, so in a count the location must exist already.",
+    "A location of the file that the market lacks, and that the import is to add. A delivery or a count adds no locations.",
     textList,
   ),
   sameLocation: repeatedParameter(
@@ -99,7 +99,7 @@ export const importOptions = {
     textList,
   ),
   requireLocation: parameter(
-    "If true, `setStock` refuses a quantity without a location for an item that is kept only at other locations than `default`, even if the item is sold out. A count always does.",
+    "Has no effect. Bazaar always asks where you counted, if an item lies at other locations than `default`.",
     queryBoolean,
   ),
   refuseSurplus: parameter(

@@ -134,11 +134,8 @@ test("imported units go to the location named in their row, or else to the one i
   assert.match(await importErrorMessage(world, file), /"location", may name locations/);
   assert.match(await importErrorMessage(world, file, "?location=south"), /no location "south"/);
   await world.post("/locations", { name: "south" });
-  assert.match(
-    await importErrorMessage(world, file),
-    /Line 2: There is no location "NORTH".* --column location="location"/,
-  );
-  await importSuccessfully(world, file, "?column=location=location&location=South");
+  assert.match(await importErrorMessage(world, file), /There is no location "NORTH".* --new-location NORTH/);
+  await importSuccessfully(world, file, "?newLocation=north&location=South");
   const count = "name,location,quantity\nA,north,5\nB,north,1\nA,south,4\n";
   assert.equal((await importSuccessfully(world, count)).keptStocks, 2);
   await importSuccessfully(world, count, "?setStock=true&newLocation=north");
@@ -184,7 +181,7 @@ test("importing several stock counts from Shopify and Square in sequence never c
   assert.equal(await total(), 10, "after a transfer");
   assert.match(
     await importErrorMessage(world, products, count),
-    /10 units at other locations.* --location default/,
+    /10 units outside "default".* --location Dock/,
   );
   await importSuccessfully(world, products, `${count}&location=default`);
   assert.equal(await total(), 20, "as the user said");
@@ -252,17 +249,7 @@ test("the error for an unknown location stays short, however many locations the 
   assert.match(await message(), /Choose one of the market's 41 locations/);
 });
 
-test("a misspelt location gets a suggestion", async (t) => {
-  const world = await startWorldForTest(t);
-  await world.post("/locations", { name: "Montréal" });
-  for (const name of ["Montreal", "MONTREAL", "Montrael"])
-    assert.match(
-      await importErrorMessage(world, `name,price,location,quantity\nA,1,${name},1`),
-      /Did you mean "Montréal"\?/,
-    );
-});
-
-test("with `requireLocation`, a count must say where the units lie of an item that has other locations", async (t) => {
+test("a count must say where the units lie of an item that has other locations", async (t) => {
   const world = await startWorldForTest(t);
   const items = "name,price,quantity @ default,quantity @ north\nTea,1,,5\nTin,1,,1\nMug,1,2,3\nPen,1,4,";
   await importSuccessfully(world, items);
@@ -273,7 +260,7 @@ test("with `requireLocation`, a count must say where the units lie of an item th
     assert.partialDeepStrictEqual((await postImport(world, file, strict)).body.error, {
       problems: [{ remedies: [{ parameter: "location", input: "location" }] }],
     });
-    assert.match(await importErrorMessage(world, file, "?setStock=true"), /--location (default|north)/);
+    assert.match(await importErrorMessage(world, file, "?setStock=true"), /--location north/);
     for (const location of ["north", "default"])
       await importSuccessfully(world, file, `${strict}&location=${location}&dryRun=true`);
   }

@@ -19,7 +19,8 @@ function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }:
 
 /** `importSummarySchema` in api.ts describes each field of the result. */
 export function buildImportSummary({ file, plan, locations, delivery }: PlannedImport): object {
-  const { totals, findings, listedChanges, preview, skippedUnknown: unknown, doubtfulLocations } = plan;
+  const { totals, findings, listedChanges, preview, skippedUnknown: unknown } = plan;
+  const doubtfulLocations = [...locations.unknownNames];
   const { encoding, sheet } = file.table;
   const isRepeatedDelivery = delivery?.earlier !== undefined;
   const columns = Object.fromEntries([

@@ -29,8 +29,24 @@ export interface Item {
 
 export const setStockQuery = "?setStock=true";
 
-export const postImport = (world: World, body: string, query = "") =>
+const postWithDefaults = (world: World, body: string, query: string) =>
   world.get(`/stocks/import${query}`, { method: "POST", body });
+
+/** The built-in items have no skus, so this says that added items are new, unless the query has `similar`. */
+export const postImport = (world: World, body: string, query = "") =>
+  postWithDefaults(
+    world,
+    body,
+    query.includes("similar=") ? query : `${query ? `${query}&` : "?"}similar=new`,
+  );
+
+/** Imports the file with no answers but those of the query. Returns the problems that stop it. */
+export async function problemsWithDefaults(world: World, file: string, query = "") {
+  const { error } = (await postWithDefaults(world, file, query)).body;
+  if (error === undefined) return [];
+  assert.equal(error.reason, "file-refused", error.message);
+  return (error as unknown as { problems: readonly { code: string; problem: string }[] }).problems;
+}
 
 export async function importSuccessfully(world: World, file: string, query = ""): Promise<ImportOutcome> {
   const { body } = await postImport(world, file, query);

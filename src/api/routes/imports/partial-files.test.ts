@@ -2,13 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import {
-  allItems,
-  importErrorMessage,
-  importSuccessfully,
-  importWarnings,
-  setStockQuery,
-} from "./import.test-support.ts";
+import { allItems, importErrorMessage, importSuccessfully, setStockQuery } from "./import.test-support.ts";
 
 const csvWithHeadings =
   (headings: string) =>
@@ -24,6 +18,7 @@ const squareFile = csvWithHeadings("Token,Item Name,Variation Name,Price,Quantit
 const wixFile = csvWithHeadings(
   "handleId,fieldType,name,sku,price,inventory,productOptionName1,productOptionDescription1",
 );
+const answered = `${setStockQuery}&answer=product-row=item&answer=ids=same`;
 const poloFile = sizeFile("Polo,S,9,1", "Polo,M,9,2");
 const bowlRows = ["Bowl,B1,,30,5", "Bowl,B2,red,32,3"] as const;
 
@@ -56,7 +51,7 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
     [colourFile(...bowlRows), "name,color,quantity\nBowl,,4\nBowl,red,"],
     "Bowl 30 4; Bowl - red 32 3",
   ],
-  "a row with the total of its variants": [[`${poloFile}\nPolo,,9,3`], "Polo - S 9 1; Polo - M 9 2"],
+  "a row with the total of its variants": [[`${poloFile}\nPolo,,9,3`], /"Polo" has no options/],
   "a product's row without its variants": [[poloFile, sizeFile("Polo,,9,3")], /does not say which/],
   "a no-break space": [
     [sizeFile("Polo\u00a0top,S,9,1", "Polo top,M,9,2", "POLO  top,L,9,3")],
@@ -72,11 +67,11 @@ const cases: Readonly<Record<string, readonly [files: readonly string[], outcome
   ],
   "a count with fewer options": [
     [sizeAndColourFile("Tee,S,red,9,1", "Tee,M,red,9,1"), "name,size,quantity\nTee,M,5"],
-    "Tee - S / red 9 1; Tee - M / red 9 5",
+    /There is no item "Tee - M"/,
   ],
   "an added column of options": [
     [poloFile, sizeAndColourFile("Polo,S,red,9,1", "Polo,M,red,9,2")],
-    /may count twice/,
+    /No skus tell them apart/,
   ],
   "one of several skus of a name": [
     [colourFile("Mug,A,,1,1", "Mug,B,,2,2"), colourFile("Mug,C,,3,3"), "name,sku,quantity\nMug,B,7"],
@@ -145,8 +140,9 @@ for (const [what, [files, outcome]] of Object.entries(cases))
   test(`a later import matches its rows to the existing items, or is refused if ambiguous: ${what}`, async (t) => {
     const world = await startWorldForTest(t);
     const others = (await allItems(world)).length;
-    for (const text of files.slice(0, -1)) await importSuccessfully(world, text, setStockQuery);
-    const answer = await importErrorMessage(world, files.at(-1) ?? "", setStockQuery);
+    for (const text of files.slice(0, -1)) await importSuccessfully(world, text, answered);
+    const query = outcome instanceof RegExp ? `${setStockQuery}&similar=ask` : answered;
+    const answer = await importErrorMessage(world, files.at(-1) ?? "", query);
     if (outcome instanceof RegExp) return assert.match(answer, outcome);
     const items = (await allItems(world))
       .slice(others)
@@ -164,19 +160,14 @@ test("importing another size of a product adds a variant and leaves the existing
         changed: 0,
       });
   }
-  assert.match(await importWarnings(world, "name,Cut,price\nVest Cut,M,10"), /cells under "Cut" are ignored/);
 });
 
 test("importing a file first without and then with its size column adds no duplicates and changes no items", async (t) => {
   const world = await startWorldForTest(t);
   const vests = "name,Talla,sku,price\nVest,S,A,9\nVest,M,B,9\nCap,L,,5";
   await importSuccessfully(world, vests, "?column=options=");
-  assert.partialDeepStrictEqual(await importSuccessfully(world, vests), { added: 0, changed: 0 });
-});
-
-test("an import warns when it assigns a size to an existing item that had none", async (t) => {
-  const world = await startWorldForTest(t);
-  await importSuccessfully(world, "name,price\nVest,9");
-  assert.match(await importWarnings(world, sizeFile("Vest,S,8,1")), /options were not known/);
-  assert.match(await importWarnings(world, sizeFile("Vest,XL,12,1")), /added as another variant/);
+  assert.partialDeepStrictEqual(await importSuccessfully(world, vests, "?answer=options=same"), {
+    added: 0,
+    changed: 0,
+  });
 });

@@ -14,15 +14,14 @@
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
-import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
+import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { type Finding, phrase } from "../../imports/findings/finding.ts";
-import { isReceiveOrCount, type Job } from "../../imports/findings/job.ts";
-import { importLimits } from "../../imports/findings/limits.ts";
+import { type Finding, finding, phrase } from "../../imports/findings/finding.ts";
+import { isReceiveOrCount, type Job, unanswered } from "../../imports/findings/job.ts";
 import type { ItemFile, ItemFileOptions } from "../../imports/interpret/item-file.ts";
-import { openItemFile } from "../../imports/interpret/open-item-file.ts";
-import type { NameCorrections } from "../../imports/match/corrected-names.ts";
+import { openItemFile, optionColumnsQuestion } from "../../imports/interpret/open-item-file.ts";
 import { ImportLocations, renamingAdvice } from "../../imports/match/import-locations.ts";
 import { createMarketLookup } from "../../imports/match/market-lookup.ts";
 import { CountTally } from "../../imports/plan/count-tally.ts";
@@ -37,19 +36,15 @@ export interface PlannedImport {
   readonly delivery: DeliveryTally | undefined;
 }
 
-/**
- * Returns the plan, or the findings that prevent one. Callers leave out `corrections`. It has the
- * corrected names that earlier passes over the same file have found (see step 4).
- */
+/** Returns the plan, or the findings that prevent one. */
 export async function planImport(
   context: RouteContext,
   bytes: Uint8Array,
   options: ImportOptions,
-  corrections: readonly NameCorrections[] = [],
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
   const job = jobOf(options);
-  const { location, delivery: deliveryName, skipUnknown = false, similar = "ask" } = options;
+  const { location, delivery: deliveryName, skipUnknown = false } = options;
   const tables = await TableReads.open(context);
   const lookup = createMarketLookup(tables);
 
@@ -70,7 +65,6 @@ export async function planImport(
     locationNames: marketLocations.map(({ name }) => name),
     itemsWithSkus: (skus) => lookup.items({ ids: [], names: [], skus }),
     ...(options.decimal && { decimalMark: options.decimal === "comma" ? "," : "." }),
-    correctedNames: new Map(corrections.flatMap(({ names }) => [...names])),
     // Whether the market has, or will have, other locations than `default`.
     hasLocations: locations.hasNonDefaultLocations || options.newLocation !== undefined,
   };
@@ -82,7 +76,7 @@ export async function planImport(
   const { delivery, tally } = createTally(file, job, options, earlierDelivery);
   const planOptions: PlanOptions = {
     job,
-    similar,
+    areItemsNew: options.similar === "new",
     skipUnknown,
     decimals,
     tally,
@@ -90,19 +84,16 @@ export async function planImport(
     market: context.config.cluster,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
-    // If true, a row must name a location when its item is stocked only at other locations than `default`.
-    requiresLocation:
-      (job.kind !== "edit-and-set-stock" || options.requireLocation === true) && location === undefined,
-    correctedItems: new Map(corrections.flatMap(({ items }) => [...items])),
+    requiresLocation: location === undefined,
   };
   const plan = new ImportPlan(file, planOptions, lookup, locations);
   await plan.compare();
 
-  // 4. A row that seemed new may have turned out to be an existing item whose name the file corrects. If so, start
-  // again with that knowledge. The call is not awaited, so that `plan` can be garbage-collected meanwhile.
-  if (plan.corrections && corrections.length < importLimits.repeatedComparisons)
-    return planImport(context, bytes, options, [...corrections, plan.corrections]);
-
+  // 4. Ask the questions that depend on the changes.
+  if (plan.changesItemByName) plan.findings.add(await optionColumnsQuestion(file));
+  // Older replicas cannot answer the query.
+  if (delivery && !earlierDelivery && hasRulesVersion(context.replicas.rules, safeDefaultsSince))
+    plan.findings.addUrgent(unanswered(job, [await repeatedDeliveryQuestion(tables, delivery)]));
   return { file, plan, locations, delivery };
 }
 
@@ -117,10 +108,6 @@ function recordLocationAnswers(locations: ImportLocations, options: ImportOption
   if (answerProblem !== undefined) return answerProblem;
   if (location !== undefined && locations.find(location) === undefined)
     return locations.notFoundProblem(location, phrase` ${renamingAdvice(location)}`);
-  // Units without a location go to `default`. If their item is stocked elsewhere, the user is asked to confirm that
-  // `default` is a separate place. A user who has sent `location=default` has confirmed that already.
-  const hasChosenDefault = location !== undefined && locations.find(location)?.name === defaultLocation;
-  if (hasChosenDefault) locations.recordAnswers([defaultLocation]);
   return undefined;
 }
 
@@ -141,6 +128,26 @@ function createTally(
   // In a count, a plain `quantity` beside `quantity @ north` stands for the location `default`.
   const isCountLocationKnown = isLocationKnown || file.perLocationColumns.length > 0;
   return { delivery: undefined, tally: new CountTally(job.answers, isCountLocationKnown) };
+}
+
+/** A note's name may be typed differently the second time, as in `Acme 142` and `Acme-142`. */
+async function repeatedDeliveryQuestion(
+  tables: TableReads,
+  delivery: DeliveryTally,
+): Promise<Finding | undefined> {
+  for (const contents of delivery.digests) {
+    const [earlier] = await tables.readFeatureRows(
+      { kind: "recent-stock-delivery", contents },
+      deliveriesTable.row,
+    );
+    // Another request may just have added it under this very name, which the market then detects.
+    if (earlier === undefined || earlier.foldedName === delivery.deliveryToStore.foldedName) continue;
+    const addedAt = new Date(earlier.addedAt).toISOString();
+    return finding.repeatedDelivery`The same rows were received as ${{ delivery: earlier.name }} at ${{ addedAt }}. If this is that note again, its units are in stock already. Have they arrived a second time?`.with(
+      { choices: [{ answer: "delivery=new", label: "Yes, this is another delivery" }] },
+    );
+  }
+  return undefined;
 }
 
 /** Looks up a delivery that the market has received. */

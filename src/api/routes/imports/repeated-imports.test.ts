@@ -47,7 +47,11 @@ for (const isOld of [false, true])
       world,
       isOld ? plainFile("Jug,5,1", "Jug (jug),7,1") : shopifyProductsFile(...jugRows),
     );
-    const { added, changed } = await importSuccessfully(world, shopifyProductsFile(...jugRows.toReversed()));
+    const { added, changed } = await importSuccessfully(
+      world,
+      shopifyProductsFile(...jugRows.toReversed()),
+      "?answer=handles=same",
+    );
     assert.deepEqual([added, changed], [0, 0]);
     await importSuccessfully(
       world,
@@ -96,7 +100,11 @@ test("a Shopify product with the same title as an existing item is imported sepa
     await importErrorMessage(world, shopifyProductsFile("lamp-1,Lamp,,,20,2")),
     /may be about "Lamp", or about another/,
   );
-  await importSuccessfully(world, shopifyProductsFile("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
+  await importSuccessfully(
+    world,
+    shopifyProductsFile("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"),
+    "?answer=handles=other",
+  );
   assert.deepEqual((await describeImportedItems(world)).slice(2), [
     "Lamp: 1 at 900",
     "Lamp (lamp-1): 2 at 20",
@@ -107,8 +115,8 @@ test("a Shopify row whose handle or option changed is matched by its sku, and is
   const world = await startWorldForTest(t);
   await importSuccessfully(world, shopifyProductsFile("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
   assert.match(
-    await importErrorMessage(world, shopifyProductsFile("tee,Tee,Small,,9,1")),
-    /new variant, or "Tee - S"/,
+    await importErrorMessage(world, shopifyProductsFile("tee,Tee,Small,,9,1"), "?similar=ask"),
+    /adds "Tee - Small"/,
   );
   assert.match(
     await importErrorMessage(world, shopifyProductsFile("pot,Pot,,c,9,1")),
@@ -123,13 +131,13 @@ test("a Shopify row whose handle or option changed is matched by its sku, and is
 });
 
 for (const heading of ["sku", "size"])
-  test(`an import whose ${heading} column would split an existing item into variants is refused until that item is retired`, async (t) => {
+  test(`an import whose ${heading} column would split an existing item into variants is asked about`, async (t) => {
     const world = await startWorldForTest(t);
     await importSuccessfully(world, plainFile("Tee,9,5"));
     const split = csvWithHeadings(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
     assert.match(
-      await importErrorMessage(world, split),
-      /duplicate the existing item "Tee".* with several skus or options/,
+      await importErrorMessage(world, split, "?similar=ask"),
+      /adds "Tee.* No skus tell them apart/,
     );
     await importSuccessfully(world, csvWithHeadings("name,retired,topic")("Tee,yes"));
     for (const added of [2, 0]) assert.equal((await importSuccessfully(world, split)).added, added);

@@ -82,18 +82,19 @@ async function runImportSteps(
     const before = await items();
     const send = (query = ""): Promise<string> => {
       for (const row of rows) row.units = 2 + i;
-      return importErrorMessage(world, renderShopFile(format, rows), setStockQuery + query);
+      return importErrorMessage(
+        world,
+        renderShopFile(format, rows),
+        `${setStockQuery}&answer=ids=same${query}`,
+      );
     };
-    let answer = await send();
-    if (isAdded && /may be a new variant/.test(answer)) {
-      rows = [...new Set([...rows, ...edited])];
-      answer = await send();
-    }
     if (format.hasNoIds && rows.some(({ sku, title }) => sku === "" && title.startsWith("Kettle"))) {
-      assert.match(answer, /"Kettle.* may be "Kettel.*--similar same.*--similar new/);
+      assert.match(await send("&similar=ask"), /adds .*"Kettle.*--similar new/);
       assert.deepEqual(await items(), before);
-      answer = await send("&similar=same");
+      for (const variant of shop.filter(({ sku }) => sku === ""))
+        variant.title = variant.title.replace("Kettle", "Kettel");
     }
+    const answer = await send();
     assert.equal(answer, "none", renderShopFile(format, rows));
     const after = await items();
     assert.deepEqual(

@@ -4,7 +4,13 @@ import {
   fetchAnswer,
   startWorldForTest,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { allItems, exportItemsText, importSuccessfully, importWarnings } from "./import.test-support.ts";
+import {
+  allItems,
+  exportItemsText,
+  importErrorMessage,
+  importSuccessfully,
+  importWarnings,
+} from "./import.test-support.ts";
 
 test("an import warns when it adds a free item, or makes a retired or hidden item available", async (t) => {
   const world = await startWorldForTest(t);
@@ -18,15 +24,12 @@ test("an import warns when it adds a free item, or makes a retired or hidden ite
   assert.match(await importWarnings(world, "name,hidden\nCap,no"), /becomes visible/);
 });
 
-test("if a spreadsheet turned the sku 12E3 into 12000, the import warns and the item keeps its sku", async (t) => {
+test("if a spreadsheet turned the sku 12E3 into 12000, the item keeps its sku, and is not added again", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price\nBolt,12E3,1");
-  for (const file of [
-    (await exportItemsText(world)).replace("12E3", "12000"),
-    "name,sku\nBolt,12000",
-    "name,sku,price\nNut,12000,1",
-  ])
-    assert.match(await importWarnings(world, file), /turned the sku "12E3" into the number "12000"/);
+  for (const file of [(await exportItemsText(world)).replace("12E3", "12000"), "name,sku\nBolt,12000"])
+    await importSuccessfully(world, file);
+  assert.match(await importErrorMessage(world, "name,sku,price\nNut,12000,1"), /"12E3" .* number "12000"/);
   assert.equal((await world.get("/stocks/Bolt")).body.data.sku, "12E3");
 });
 

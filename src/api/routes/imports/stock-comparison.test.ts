@@ -84,6 +84,7 @@ test("an import with `setStock` is refused if a quantity in the file includes un
 
 test("importing Shopify's inventory deducts sold but unshipped units exactly once, whether or not Shopify also counts them as committed", async (t) => {
   const { world, count } = await startMarketWithMugs(t, "quantity @ Dock");
+  await world.post("/locations", { name: "Mall" });
   const inventory = "Handle,SKU,Location,Committed,Available,On hand\nmug,M,Mall,1,0,1\nmug,M,Dock,";
   for (const cells of ["3,7,10", "0,10,10", "1,9,10"]) assert.equal(await count(inventory + cells), 7);
   assert.equal(await count("Handle,SKU,Location,Available\nmug,M,Dock,7"), 7);

@@ -1,6 +1,6 @@
 /** Exports a count sheet: staff fill in its last column at the shelves, and import it as a count. */
 
-import { defaultLocation, stockByLocation } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
@@ -8,7 +8,7 @@ import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../imports/ce
 import { countSheetHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
 
 export const countSheetParameter = parameter(
-  "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location` and an empty `counted`. Fill it in, and import it with `job=count`.",
+  "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, `on hand at export` and an empty `counted`. Fill it in, and import it with `job=count`.",
   queryBoolean,
 );
 
@@ -22,7 +22,9 @@ function countedLocations(item: ItemRow): readonly string[] {
 export async function* countSheet(reads: TableReads, style: CsvStyle): AsyncGenerator<string, void> {
   const formatLine = csvLineFormatter(0, style);
   const linesOf = (item: ItemRow): readonly string[] =>
-    countedLocations(item).map((location) => formatLine([item.sku, item.name, location, undefined]));
+    countedLocations(item).map((location) =>
+      formatLine([item.sku, item.name, location, onHand(stockAt(item, location)), undefined]),
+    );
   yield byteOrderMark + formatLine(countSheetHeadings);
   for await (const items of reads.items()) yield items.flatMap(linesOf).join("");
 }

@@ -30,11 +30,11 @@ test("a count sheet lists each shelf, keeps users' text as text, and comes back 
   t.after(() => client.close());
 
   const sheet = await client.exportCountSheet();
-  assert.ok(sheet.startsWith("\ufeffsku,name,location,counted\r\n"));
+  assert.ok(sheet.startsWith("\ufeffsku,name,location,on hand at export,counted\r\n"));
   assert.deepEqual(sheet.split("\r\n").slice(-4), [
-    "00424,'=Mug,default,",
-    "00424,'=Mug,'@north,",
-    ',"Cup; small",default,',
+    "00424,'=Mug,default,5,",
+    "00424,'=Mug,'@north,5,",
+    ',"Cup; small",default,0,',
     "",
   ]);
   for (const [decimal, count] of [

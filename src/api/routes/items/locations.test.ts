@@ -144,7 +144,7 @@ describe("stock at several locations", { concurrency: true }, () => {
       });
     assert.match(
       JSON.stringify((await load(exported.replace("@ north", "@ nord"))).body),
-      /adds the location .{2}nord.*count twice/,
+      /There is no location .{2}nord/,
     );
     await other.ok("PATCH /stocks/FishCo", { priceMinor: 7 });
     const foreign = (await (await fetch(`${other.world.url}/stocks?format=csv`)).text()).replaceAll(

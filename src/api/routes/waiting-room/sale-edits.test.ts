@@ -17,7 +17,7 @@ async function startShopWithImports(t: TestContext) {
   return {
     ...shop,
     importFile: async (body: string) =>
-      (await fetchAnswer(`${shop.world.url}/stocks/import`, { method: "POST", body })).body.error,
+      (await fetchAnswer(`${shop.world.url}/stocks/import?similar=new`, { method: "POST", body })).body.error,
     why: async (...request: Parameters<typeof shop.ok>) => (await shop.send(...request)).error?.why,
   };
 }

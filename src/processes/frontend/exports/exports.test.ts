@@ -16,7 +16,7 @@ async function fetchExport(path: string): Promise<string> {
 }
 
 const importText = async (body: string): Promise<Record<string, number>> => {
-  const reply = await fetch(`${world.url}/stocks/import`, { method: "POST", body });
+  const reply = await fetch(`${world.url}/stocks/import?similar=new`, { method: "POST", body });
   const { data, error } = (await reply.json()) as { data: Record<string, number>; error?: object };
   assert.equal(error, undefined, JSON.stringify(error));
   return data;

@@ -89,6 +89,8 @@ export interface ItemFileRow extends RowIdentity {
    * It is also absent if the cell names a pack such as `box`, because the import checks packs separately.
    */
   readonly unitOfMeasure?: string;
+  /** In Bazaar's count sheet, the units that were on hand when it was exported. */
+  readonly onHandAtExport?: number;
   /** The filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }

@@ -21,8 +21,17 @@ export type QuantityMeaning = "onHand" | "available" | "exported";
  */
 export const readOnlyStockHeadings = ["committed read-only", "on hand read-only"] as const;
 
+export const onHandAtExportHeading = "on hand at export";
+
 /** The headings of the count sheet that Bazaar exports. */
-export const countSheetHeadings = ["sku", "name", "location", "counted"] as const;
+export const countSheetHeadings = ["sku", "name", "location", onHandAtExportHeading, "counted"] as const;
+
+const withoutOnHand = (headings: readonly string[]): string =>
+  headings.filter((one) => one !== onHandAtExportHeading).join();
+
+/** Staff may delete the column of the units on hand, to count without seeing them. */
+export const isCountSheet = (headings: readonly string[]): boolean =>
+  withoutOnHand(headings) === withoutOnHand(countSheetHeadings);
 
 const onHandHeadingPattern = /[oi]n ?hand|physical|counted|gezählt/;
 const availableHeadingPattern = /avail|sellable|salable|\bfree\b|lieferbar|verfügbar|dispon[ií]|beschikbaar/;

@@ -78,10 +78,6 @@ export interface OptionColumnsIdentity extends PossibleNames {
   readonly options: readonly Pair[];
   /** Digests of that name and of the options, which the market can store with the item. */
   readonly source: ItemSource;
-  /**
-   * Set if this row has no options, but other rows with the same name do, as with `Mug` next to `Mug` of size `L`.
-   * `variantRows` is the number of those other rows. `isProduct` is true if this row seems to describe the product of
-   * those variants, rather than an item of its own.
-   */
-  readonly possibleProductRow?: { readonly variantRows: number; readonly isProduct: boolean };
+  /** Set if this row has no options, but other rows with the same name do, as with `Mug` next to `Mug` of size `L`. */
+  readonly possibleProductRow?: true;
 }

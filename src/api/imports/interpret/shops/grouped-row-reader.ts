@@ -9,7 +9,7 @@
  *
  * If the product row holds the stock that its variants share, it is not skipped. It becomes a *pool*: an item that
  * cannot be ordered, and whose stock the variants use. A product row is *doubtful* if it may instead be an item of its
- * own: a shirt without a size. It is then passed on with a guess, which a later stage checks against the market.
+ * own: a shirt without a size. A later stage then asks the user.
  *
  * A `RowLayout` lists the headings of the columns that group the rows. It describes either a shop platform's export or
  * a *generic table*, which is any other spreadsheet. An export usually groups by a *handle*, such as `blue-shirt`.
@@ -119,11 +119,9 @@ export class GroupedRowReader implements ShopReader {
       warn(finding.adjustedValue`The row is read as a variant of its product.`);
     const variants = this.#products.variantsOf(product);
     const role = variants && this.#roleOfProductRow(row, variants);
-    // A variant inherits blank cells, such as its price, from the product row, unless that row is guessed to be an
-    // item.
-    const isGuessedToBeItem = role?.kind === "doubtful" && !role.isProduct;
-    const hasProductRow = product.hasOwnRow && !isGuessedToBeItem;
-    const usesPool = role?.kind === "pool";
+    // A variant inherits blank cells, such as its price, from the product row, unless that row is an item.
+    const hasProductRow = product.hasOwnRow && !(role === "doubtful" && this.#layout.productRowsAreItems);
+    const usesPool = role === "pool";
     return buildVariantItem(cellUnder, cells, this.#layout, product, { hasProductRow, usesPool });
   }
 
@@ -132,18 +130,16 @@ export class GroupedRowReader implements ShopReader {
     const variants = this.#products.variantsOf(product);
     if (variants === undefined) return this.#readProductWithoutVariants(row, warn);
     const role = this.#roleOfProductRow(row, variants);
-    switch (role.kind) {
+    switch (role) {
       case "product":
         return productRowSkipReason;
       case "pool":
         warn(poolWarning);
         // `poolCells` overrides only the price and `retired`, so the pool keeps the row's quantity.
         return { id: product.id, cells: poolCells, isPool: true };
-      case "doubtful": {
-        const possibleProductRow = { variantRows: variants.count, isProduct: role.isProduct };
+      case "doubtful":
         // The empty part keeps this id apart from the ids of the variants.
-        return { ...withInternalId(composeId(key, "", cells.sku)), cells, possibleProductRow };
-      }
+        return { ...withInternalId(composeId(key, "", cells.sku)), cells, possibleProductRow: true };
     }
   }
 
@@ -160,7 +156,7 @@ export class GroupedRowReader implements ShopReader {
 
   #roleOfProductRow({ product, stockTracking }: RowOfProduct, variants: VariantSummary): ProductRowRole {
     // Without a product row, the product is known only from its variants, and can be neither a pool nor an item.
-    if (!product.hasOwnRow) return { kind: "product" };
+    if (!product.hasOwnRow) return "product";
     return roleOfProductRow(product.cells, variants, {
       isShopExport: !isGenericTable(this.#layout),
       stockTracking,

@@ -14,7 +14,7 @@ import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
 import { isGenericTable, matchesCondition, type RowLayout, readRowOptions } from "./row-layout.ts";
-import { type CellByHeading, parseIntegerCell } from "./shop-format.ts";
+import type { CellByHeading } from "./shop-format.ts";
 
 /** A product, as one row describes it: the product's own row, or else the row of its first variant that has a name. */
 export interface Product {
@@ -32,9 +32,6 @@ export interface Product {
 
 /** A summary of a product's variant rows. */
 export interface VariantSummary {
-  count: number;
-  /** The sum of the variants' quantities. It is `NaN` if a quantity is not a number. */
-  units: number;
   someHasQuantity: boolean;
   someLacksPrice: boolean;
   /**
@@ -159,16 +156,12 @@ export class ProductIndex {
 
   #addVariant(key: string, cells: FieldTexts, hasParent: boolean): void {
     const variants = this.#variantsByKey.get(key) ?? {
-      count: 0,
-      units: 0,
       someHasQuantity: false,
       someLacksPrice: false,
       someRefersToProductRow: false,
       skus: new Set(),
     };
     this.#variantsByKey.set(key, variants);
-    variants.count++;
-    variants.units += parseIntegerCell(cells.quantity ?? "");
     variants.someHasQuantity ||= Boolean(cells.quantity);
     variants.someLacksPrice ||= !hasPrice(cells);
     variants.someRefersToProductRow ||= hasParent || !cells.name;

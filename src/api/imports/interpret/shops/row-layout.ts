@@ -14,6 +14,8 @@ import type { CellByHeading } from "./shop-format.ts";
 type RowCondition = readonly [pattern: RegExp, ...headings: string[]];
 
 export interface RowLayout {
+  /** Whether the user has said that a row without options, beside its variants, is an item of its own. */
+  readonly productRowsAreItems?: boolean;
   /**
    * The column whose value all rows of one product share, such as `blue-shirt`. By default it is the name column. A row
    * with neither a handle nor a name belongs to the product of the previous row.

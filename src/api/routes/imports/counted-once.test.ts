@@ -1,0 +1,52 @@
+/** The law: units are counted once, and following a remedy gives the right stock. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { allItems, importSuccessfully, problemsWithDefaults } from "./import.test-support.ts";
+
+const mugs = async (world: World) => (await allItems(world)).find(({ sku }) => sku === "M")?.quantity;
+
+test("a count sheet does not undo what has left or arrived since its export", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity\nMug,M,5,20\nCup,C,5,20");
+  const blank = await (await fetch(`${world.url}/stocks?format=csv&countSheet=true`)).text();
+  const sheet = blank.replace("Mug,default,20,", "$&20").replace("Cup,default,20,", "$&19");
+  await world.post("/orders", { name: "Mug", quantity: 2, type: "buy" });
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, sheet, "?job=count"), [
+    { code: "moved-stock", facts: { item: "Mug", before: 20, now: 18 } },
+  ]);
+  assert.equal((await importSuccessfully(world, sheet, "?job=count&answer=moved=skip")).changed, 1);
+  assert.equal(await mugs(world), 18);
+  await importSuccessfully(world, sheet, "?job=count&answer=moved=counted");
+  assert.equal(await mugs(world), 20);
+  assert.deepEqual(await problemsWithDefaults(world, sheet, "?job=count"), []);
+});
+
+test("a note is added once, whatever its name and location are the second time", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity @ north\nMug,M,5,1");
+  const note = "sku,quantity\nM,4";
+  const receive = (query: string) => problemsWithDefaults(world, note, `?job=receive&delivery=${query}`);
+  for (const query of ["Acme 142&location=north", "Acme 142", "acme 142&location=default"])
+    assert.deepEqual(await receive(query), []);
+  for (const location of ["north", "default"])
+    assert.partialDeepStrictEqual(await receive(`Acme-142&location=${location}`), [
+      { code: "repeated-delivery", facts: { delivery: "Acme 142" } },
+    ]);
+  assert.equal(await mugs(world), 5);
+  assert.deepEqual(await receive("Acme 143&location=north&answer=delivery=new"), []);
+  assert.equal(await mugs(world), 9);
+});
+
+test("a count without a location is advised to name the location at which its item lies", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity @ north\nMug,M,5,9");
+  const file = "sku,counted\nM,10";
+  const [{ problem = "" } = {}] = await problemsWithDefaults(world, file, "?job=count");
+  const [, location] = /--location (\w+)/.exec(problem) ?? [];
+  await importSuccessfully(world, file, `?job=count&location=${location}`);
+  assert.equal(await mugs(world), 10);
+});
