@@ -82,16 +82,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   PackingOrder: {},
   ImportedParcels: {},
   Imported: {
-    omitted: [
-      "dryRun",
-      "keptStocks",
-      "problemCount",
-      "warningCount",
-      "changes",
-      "encoding",
-      "columns",
-      "example",
-    ],
+    omitted: ["dryRun", "keptStocks", "problemCount", "warningCount", "changes", "encoding", "columns"],
     defaults: { warnings: [] },
   },
   FileProblem: { alwaysPresent: ["line"] },

@@ -758,7 +758,8 @@ export interface components {
             };
             /** @description Headings of the columns that were not read. */
             readonly ignoredColumns: readonly string[];
-            readonly example?: string;
+            /** @description Identifies the changes. Send a dry run's `previewId` in the parameter `preview`, to import exactly what the dry run showed. */
+            readonly previewId?: string;
             /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
             readonly columnTable?: components["schemas"]["ColumnTable"];

@@ -677,6 +677,7 @@ export function parseImported_unknownItems(value: unknown) {
 }
 
 export const optionalOfImported = {
+  previewId: f.text,
   sheet: f.text,
   columnTable: f.nested(parseColumnTable),
   delivery: f.nested(parseImported_delivery),

@@ -398,6 +398,8 @@ export type Actor = ParsedReply<Api["Actor"]>;
 export interface ImportOptions {
   /** Import nothing, but report what would change and list every problem. */
   readonly dryRun?: boolean;
+  /** The `previewId` of a dry run. The file is refused if it would now make other changes than that dry run showed. */
+  readonly preview?: string;
   /** Has no effect: `importItems` edits items, unless you set `delivery`. */
   readonly job?: "edit";
   /** Has no effect: a doubt about the file is always a problem with `choices`. */
@@ -450,7 +452,7 @@ type FindingData = "code" | "text" | "facts" | "remedies";
 
 /** The summary of an import: how many items were added, changed and left unchanged, or would be in a dry run. */
 export interface Imported
-  extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns">,
+  extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns" | "previewId">,
     Pick<Api["Imported"], "unknownCount" | "unknownItems" | "doubtfulLocations" | "delivery">,
     Pick<Api["Imported"], "format" | "sheet" | "skipped" | "addedLocations" | "preview" | "previewCount"> {
   /** The problems that a dry run found. A real import refuses a file with problems. */

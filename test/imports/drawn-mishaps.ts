@@ -4,7 +4,7 @@
  */
 import type { Dice } from "../intent/table-spellings.ts";
 import { type Attempt, attemptWith } from "./drawn-file.ts";
-import { type Books, type Item, type Shop } from "./drawn-market.ts";
+import type { Books, Item, Shop } from "./drawn-market.ts";
 
 type Mishap = (shop: Shop, dice: Dice, books: Books) => Promise<Attempt>;
 

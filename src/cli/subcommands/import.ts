@@ -118,7 +118,7 @@ function formatDelivery(
 }
 
 function formatResult(result: Imported, dryRun: boolean): string {
-  const { added, changed, unchanged, keptStocks, encoding, example: accentedWord, ignoredColumns } = result;
+  const { added, changed, unchanged, keptStocks, ignoredColumns } = result;
   const { warnings, warningCount, columns } = result;
   const { format, sheet, skipped, addedLocations, unknownItems = [] } = result;
   const shown = dryRun ? [...formatChanges(result)] : [];
@@ -140,11 +140,6 @@ function formatResult(result: Imported, dryRun: boolean): string {
     shown.push(
       `the stock of ${keptStocks} items was kept, because orders may have changed it; ${quoteCommand("receive")} adds a delivery to it, and ${quoteCommand("count")} replaces it`,
     );
-  // If the market had to guess the encoding, it sends a word of the file by which the user can check the guess.
-  if (accentedWord !== undefined)
-    shown.push(
-      `read as ${encoding}, such as ${JSON.stringify(accentedWord)}; if that is wrong, set --encoding`,
-    );
   // A heading in Bazaar's own form, such as `sku` or `quantity @ north`, needs no explanation.
   const mappings = Object.entries(columns)
     .filter(
@@ -154,6 +149,8 @@ function formatResult(result: Imported, dryRun: boolean): string {
   if (mappings.length > 0) shown.push(`columns read as ${mappings.join(", ")}`);
   if (ignoredColumns.length > 0) shown.push(`ignored columns: ${ignoredColumns.join(", ")}`);
   shown.push(...formatFindings(warnings, warningCount, "warning: "));
+  if (dryRun && result.problemCount === 0 && added + changed > 0)
+    shown.push(`to import exactly these changes, replace --dry-run with --preview ${result.previewId}`);
   return `${shown.join("\n")}\n`;
 }
 
@@ -176,7 +173,7 @@ export async function importFile(
   flags: FlagValues<typeof fileFlags>,
   extraParameters: Readonly<Record<string, string | boolean | readonly string[] | undefined>>,
 ): Promise<ExitCode> {
-  const { column, decimal, encoding, location, sheet } = flags;
+  const { column, decimal, encoding, location, preview, sheet } = flags;
   const mappingOrError = parseUserColumnMapping(column);
   // The error begins with the name of the parameter, `column`, which the dashes turn into the flag.
   if (typeof mappingOrError === "string") throw usageFailure(`--${mappingOrError}.`);
@@ -185,7 +182,7 @@ export async function importFile(
     skipUnknown: flags["skip-unknown"],
     newLocation: flags["new-location"],
     sameLocation: flags["same-location"],
-    ...{ column, decimal, encoding, location, sheet },
+    ...{ column, decimal, encoding, location, preview, sheet },
     ...extraParameters,
   };
   // A list repeats its parameter for each value. A parameter that is undefined or false is left out.

@@ -11,6 +11,7 @@ export type SimilarRowMode = (typeof similarRowModes)[number];
 /** The flags of all three subcommands. */
 export const fileFlags = {
   "dry-run": toggle("only show what would change, and every problem with its line"),
+  preview: text("ID", "import only if the changes are still those of the dry run that printed this id"),
   "skip-unknown": toggle("skip and list the rows that match no item"),
   column: texts(
     "NAME=HEADING",
@@ -24,7 +25,7 @@ export const fileFlags = {
   "same-location": texts("NAME=EXISTING", "read the file's location NAME as EXISTING; may be repeated"),
   sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
   decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
-  encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
+  encoding: text("NAME", "encoding of the file, such as windows-1250, if it is not UTF-8"),
   data,
   json,
 };

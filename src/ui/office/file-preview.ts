@@ -35,6 +35,7 @@ export interface FilePreview<Plan> {
    * the same field or heading, so `column=sku=Code` and `column=price=Cost` can coexist.
    */
   set(parameter: string, value?: string): void;
+  /** Imports what the preview shows. If the market refuses, for example after a colleague's change, it is renewed. */
   importForReal(): Promise<Plan>;
 }
 
@@ -49,7 +50,11 @@ let latestUpload: Promise<unknown> = Promise.resolve();
  * the user has set that parameter.
  */
 export function useFilePreview<
-  Plan extends { readonly problems: readonly Finding[]; readonly columnTable?: ColumnTable },
+  Plan extends {
+    readonly problems: readonly Finding[];
+    readonly columnTable?: ColumnTable;
+    readonly previewId?: string;
+  },
 >(path: string, file: Blob, requiredParameter?: string): FilePreview<Plan> {
   const { request } = useOffice();
   const [inputs, changeInputs] = useState<ImportInputs>({ parameters: [], questions: [] });
@@ -57,8 +62,8 @@ export function useFilePreview<
   // A waiting preview sees only the `query` of the render that started it. This ref has the latest render's query.
   const latestQuery = useRef("");
   latestQuery.current = `${query}`;
-  const send = async (dryRun: boolean): Promise<Plan> => {
-    const url = `${path}dryRun=${dryRun}&${query}`;
+  const send = async (mode: string): Promise<Plan> => {
+    const url = `${path}${mode}&${query}`;
     const reply = latestUpload.then(() => request<Plan>("POST", url, file));
     latestUpload = reply.catch(() => {});
     return (await reply).data;
@@ -70,7 +75,7 @@ export function useFilePreview<
     const isOutdated = (): boolean => latestQuery.current !== `${query}`;
     const lacksRequiredParameter = requiredParameter ? !query.has(requiredParameter) : false;
     if (lacksRequiredParameter || isOutdated()) return undefined;
-    const result = await send(true).then(
+    const result = await send("dryRun=true").then(
       (plan): DryRunResult<Plan> => ({ plan, problems: plan.problems }),
       (error: unknown): DryRunResult<Plan> => {
         // A refusal that lists problems with the file is a result to show, not a failed request.
@@ -86,5 +91,13 @@ export function useFilePreview<
   });
   const set: FilePreview<Plan>["set"] = (...setting) =>
     changeInputs((current) => withParameter(current, ...setting));
-  return { inputs, loaded, changeInputs, set, importForReal: () => send(false) };
+  const importForReal = (): Promise<Plan> => {
+    // A table of parcels has no `previewId`, because it overwrites nothing.
+    const previewId = loaded.data?.plan?.previewId;
+    return send(previewId ? `preview=${previewId}` : "dryRun=false").catch((error: unknown) => {
+      if (error instanceof RequestRefusedError && error.details.problems?.length) loaded.reload();
+      throw error;
+    });
+  };
+  return { inputs, loaded, changeInputs, set, importForReal };
 }

@@ -25,7 +25,18 @@ const fileHints: Readonly<Record<ImportJob, string>> = {
   count: "A count sheet. Its units replace the stock of the items that it lists, and nothing else changes.",
 };
 const quantityLabels = { edit: "Units in stock", receive: "Units delivered", count: "Units counted" };
-const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
+const encodings = [
+  "windows-1252",
+  "windows-1250",
+  "windows-1254",
+  "windows-1251",
+  "iso-8859-15",
+  "macintosh",
+  "shift_jis",
+  "gbk",
+  "utf-16le",
+  "utf-16be",
+];
 
 /**
  * The options for one chosen file, with a menu for each column that says how it is read, and below them the plan.
@@ -129,7 +140,7 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
               />
             </label>
           ) : (
-            parameterMenu("Encoding", "encoding", [["", "recognize it"], ...asOptions(encodings)])
+            parameterMenu("Encoding", "encoding", [["", "UTF-8"], ...asOptions(encodings)])
           )}
         </div>
       </Section>

@@ -88,21 +88,17 @@ function receiveOnTerminal(data: string, words: readonly string[]) {
   });
 }
 
-test(
-  "`receive` asks about an unknown unit on a terminal and in a script",
-  needsTerminal,
-  async () => {
-    await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
-    const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
-    const onTerminal = (...more: readonly string[]) =>
-      receiveOnTerminal(sharedMarket().data, [...words, ...more]);
-    assert.match((await sharedMarket().run("receive", ...words)).stderr, /--answer .unit=confirm/);
-    const asked = onTerminal();
-    const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
-    assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
-    assert.equal(onTerminal("--answer", answer).status, 0);
-  },
-);
+test("`receive` asks about an unknown unit on a terminal and in a script", needsTerminal, async () => {
+  await runSubcommand("import", writeTestFile("egg.csv", "name,sku,price,quantity\nEgg,E-1,1,0\n"));
+  const words = [writeTestFile("tray.csv", "SKU,Qty,Unit\nE-1,2,Tray\n"), "--delivery", "T1", "--dry-run"];
+  const onTerminal = (...more: readonly string[]) =>
+    receiveOnTerminal(sharedMarket().data, [...words, ...more]);
+  assert.match((await sharedMarket().run("receive", ...words)).stderr, /--answer .unit=confirm/);
+  const asked = onTerminal();
+  const [, answer = ""] = /^ +--answer '?([^' ]+)/m.exec(asked.stdout) ?? [];
+  assert.ok(asked.status !== 0 && answer !== "", asked.stdout);
+  assert.equal(onTerminal("--answer", answer).status, 0);
+});
 
 test("`export` writes orders, payments and taxes in a time zone, with decimal commas, and texts as typed", async (t) => {
   const client = new BazaarClient({ url: sharedMarket().url });

@@ -3,7 +3,6 @@
 import { type Finding, finding } from "../findings/finding.ts";
 import { toSingleLine } from "./fitted-text.ts";
 import { restoreFormulas } from "./formula-text.ts";
-import { uncomputedFormula, withoutNumberMarker } from "./workbook-cells.ts";
 
 /** Matches UTF-8 text that was at some point wrongly decoded as Windows-1252, and the Unicode replacement character. */
 export const corruptedTextPattern = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
@@ -22,14 +21,17 @@ const errorValuePattern = new RegExp(
   `^(?:#[¡¿]?(?:${errorNames.join("|")})[!?]|#(?:N/[ABD]|NV|GETTING_DATA)|#{4,}|(?:Err|Fehler) ?:5\\d\\d)$`,
 );
 
+/** The text of a workbook's formula cell whose value was not saved. */
+export const uncomputedFormula = "#FORMULA!";
+
 export const isErrorValue = (cell: string): boolean => errorValuePattern.test(cell);
 
 /**
- * Returns a cell's text on one line, without what programs have added: the marker that the workbook reader appends to a
- * number, the `="…"` that keeps the zeros of `="00423"`, and the apostrophe that keeps `'=1+1` from being a formula.
+ * Returns a cell's text on one line, without what programs have added: the `="…"` that keeps the zeros of `="00423"`,
+ * and the apostrophe that keeps `'=1+1` from being a formula.
  */
 export function cellText(cell: string): string {
-  const line = toSingleLine(withoutNumberMarker(cell));
+  const line = toSingleLine(cell);
   return restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line);
 }
 

@@ -161,6 +161,15 @@ function isNumberWithMark(body: string, mark: DecimalMark): boolean {
   return more.length === 0 && /^\d*$/.test(fraction) && integerPartPatterns[mark].test(whole);
 }
 
+/**
+ * Writes a number that has a decimal point so that `readNumber` reads it alike with either decimal mark: `1.234` becomes
+ * `1.2340`.
+ */
+export function unambiguousNumber(number: string, currency?: string): string {
+  const digits = detectCellDecimalMark(number) === "either" ? `${number}0` : number;
+  return currency ? `${digits} ${currency}` : digits;
+}
+
 export interface NumberFormat {
   /** The decimal mark to assume for ambiguous numbers. */
   readonly mark: DecimalMark;
@@ -213,7 +222,7 @@ export function readInteger(cell: string): number | undefined {
   const [value, differentValue] = new Set(readings.filter((reading) => typeof reading === "number"));
   if (value === undefined || differentValue !== undefined) return undefined;
   // A cell such as `1.2E+05` is rejected. It spells out only two of its six digits, so the others may have been lost.
-  const digitsWritten = cell.replace(/e.*|\D/gi, "").length;
+  const digitsWritten = cell.replace(/e.*|\P{Nd}/giu, "").length;
   return `${value}`.length <= digitsWritten ? value : undefined;
 }
 

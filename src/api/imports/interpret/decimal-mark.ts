@@ -14,8 +14,8 @@ import { type Finding, finding } from "../findings/finding.ts";
 import { decimalRemedy } from "../findings/remedies.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
-import { numberFields } from "./columns/item-fields.ts";
 import { isLineAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
+import { numberColumns } from "./sheet-numbers.ts";
 import type { TableHeader } from "./table-header.ts";
 
 /**
@@ -72,9 +72,10 @@ export async function findDecimalMark(
 /** Returns `undefined` if the table has no rows. */
 async function gatherEvidence(
   records: AsyncIterable<TableRecord>,
-  { columns, perLocationColumns, headings }: TableHeader,
+  header: TableHeader,
   { currency, decimals }: Money,
 ): Promise<Evidence | undefined> {
+  const { columns, headings } = header;
   const exportedMarks = new Set<DecimalMark>();
   const certainMarks = new Set<DecimalMark>();
   const impliedMarks = new Set<DecimalMark>();
@@ -83,15 +84,14 @@ async function gatherEvidence(
   /** Gives the mark that an ambiguous price implies in the currency. It is created for the first such price. */
   let impliedMarkOf: ReturnType<typeof priceDecimalMark> | undefined;
   const exportedIndex = columns.get("exported");
-  const numberIndexes = [
-    ...numberFields.flatMap((column) => columns.get(column) ?? []),
-    ...perLocationColumns.map(({ columnIndex }) => columnIndex),
-  ];
+  const numberIndexes = numberColumns(header);
   const ignoredMoneyIndexes = (columns.has("price") ? [] : headings).flatMap((heading, columnIndex) =>
     isPriceHeading(heading) || isLineAmountHeading(heading) ? columnIndex : [],
   );
   let hasRows = false;
-  for await (const { line, cells } of records) {
+  for await (const { line, cells: shown, values } of records) {
+    // A workbook's stored number says nothing about the decimal mark of its text cells.
+    const cells = values ? shown.map((cell, i) => (values[i] ? "" : cell)) : shown;
     hasRows = true;
     for (const columnIndex of ignoredMoneyIndexes) {
       const found = detectCellDecimalMark(cells[columnIndex] ?? "");

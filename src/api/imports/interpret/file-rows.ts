@@ -6,7 +6,6 @@
 import { exceedsNameLength } from "../../../market/values/names.ts";
 import { formulaProblem } from "../cells/cell-text.ts";
 import { totalNamePattern } from "../cells/total-words.ts";
-import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { WarningCollector } from "../findings/warning-collector.ts";
 import { recordProblem } from "../read/data-records.ts";
@@ -119,7 +118,7 @@ function readRecord(
   if (valueProblem) return skipUnknown ? { ...row, unreadableCell: valueProblem } : valueProblem;
   if (productIdIndex === undefined) return row;
   // Bazaar 0.3 stored the cell under `Product ID` as the sku, so an existing item may have this cell as its sku.
-  const productIdCell = withoutNumberMarker(cells[productIdIndex] ?? "");
+  const productIdCell = cells[productIdIndex] ?? "";
   return productIdCell === "" || exceedsNameLength(productIdCell) ? row : { ...row, productIdCell };
 }
 

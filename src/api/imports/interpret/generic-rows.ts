@@ -17,7 +17,6 @@ import {
   toSingleLine,
 } from "../cells/fitted-text.ts";
 import { writePairs } from "../cells/pair-list.ts";
-import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import type { RowCells } from "./columns/item-row.ts";
@@ -77,8 +76,7 @@ export class GenericRowConverter {
       if (sku && this.#prescan.hasSeveralSkus(name)) {
         if (!this.#onlyFindsItems)
           warn(finding.adjustedValue`Rows with different skus have this name, so the sku is added to it.`);
-        // A workbook's numeric cell may end with an internal marker, which must not become part of the name.
-        const nameWithoutSku = toSingleLine(withoutNumberMarker(name));
+        const nameWithoutSku = toSingleLine(name);
         identity = { nameWithoutSku: shortenText(nameWithoutSku) };
         cells.name = appendCodeToName(nameWithoutSku, sku, warn);
       } else cells.name = shortenWithWarning(name, "name", warn);

@@ -8,7 +8,6 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { removeInvisibleCharacters, shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
 import type { Pair } from "../cells/pair-list.ts";
-import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import type { FieldTexts } from "./columns/item-fields.ts";
 import { optionsLabel, variantName } from "./columns/item-row.ts";
@@ -27,11 +26,9 @@ const suffixCodePointsMax = 80;
 /** A warning callback that does nothing, for callers that only compute a name. */
 export const discardWarning: AddRowWarning = () => {};
 
-/** Reduces a cell to one line of visible text, without the mark that the workbook reader puts after a number. */
+/** Reduces a cell to one line of visible text. */
 export const cleanCellText = (text: string): string =>
-  cleanName(
-    removeInvisibleCharacters(toSingleLine(withoutNumberMarker(text).slice(0, scannedCharactersMax))),
-  );
+  cleanName(removeInvisibleCharacters(toSingleLine(text.slice(0, scannedCharactersMax))));
 
 /** Joins a name and its suffix. If that is too long, the name is shortened, because the suffix makes it unique. */
 export function appendNameSuffix(name: string, suffix: string, warn = discardWarning): string {

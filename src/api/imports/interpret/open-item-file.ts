@@ -29,6 +29,7 @@ import { mergeLocationRows } from "./location-rows.ts";
 import { otherJobQuestion } from "./other-job-question.ts";
 import { type ConversionOptions, prepareRowConversion, type RowConversion } from "./row-conversion.ts";
 import { rowLimitProblem } from "./row-limit.ts";
+import { mergedUnitsProblem, withStoredNumbers } from "./sheet-numbers.ts";
 import { createNonItemDetector, createStockDetailsReader } from "./stock-rows.ts";
 import {
   isOwnExport,
@@ -60,10 +61,12 @@ export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): P
   if (unsettled.length > 0) return [...unsettled, ...questions];
   const problem = headerProblem(header, currency, given.location);
   if (problem !== undefined) return [problem.at(header.line).withHeadingsToChoose(header.headings)];
+  const merged = mergedUnitsProblem(table);
+  if (merged !== undefined) return [merged];
   if (kind !== "edit") questions.push(...unanswered(job, [await unitsQuestion(table, given)]));
 
   // Each call starts a new pass over the file. A record is one row as a list of cells.
-  const records = () => dataRecords(table);
+  const records = () => (header.isSheet ? withStoredNumbers(dataRecords(table), header) : dataRecords(table));
   const decimalMark = given.decimalMark ?? (await findDecimalMark(records(), header, given));
   if (decimalMark instanceof Finding) return [decimalMark];
   // A later stage adds up an item's rows in a delivery or a count, except in a shop's export, which groups them itself.

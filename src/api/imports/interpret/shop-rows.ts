@@ -16,7 +16,6 @@
 
 import { corruptedTextPattern } from "../cells/cell-text.ts";
 import { htmlToPlainText } from "../cells/fitted-text.ts";
-import { withoutNumberMarker } from "../cells/workbook-cells.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { finding } from "../findings/finding.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
@@ -172,7 +171,7 @@ export class ShopRowConverter {
         const columnIndex = this.#shop.columnIndexOf(heading);
         if (columnIndex === undefined) continue;
         this.columnIndexesRead.add(columnIndex);
-        return withoutNumberMarker(record[columnIndex] ?? "");
+        return record[columnIndex] ?? "";
       }
       return "";
     };

@@ -10,6 +10,7 @@
  * - `links` has the changes to the product of which the item is a variant, and to a bundle's components (`uses`).
  */
 
+import { createHash } from "node:crypto";
 import { onHand, stockAt } from "../../../market/items/item-stock.ts";
 import type { TermName } from "../../../market/items/term-declarations.ts";
 import { importLimits } from "../findings/limits.ts";
@@ -88,10 +89,20 @@ export class ChangePreview {
   #values: ChangedValue[] = [];
   /** The smallest relative change that can still get into the preview. */
   #relativeChangeMin = -1;
+  readonly #hash = createHash("sha256");
+
+  /**
+   * Identifies all changes: each new item, each edited value before and after, and the units added to each stock. A
+   * delivery adds the same units whatever the stock is. A count adds other units as soon as those on hand differ.
+   */
+  get id(): string {
+    return this.#hash.copy().digest("hex").slice(0, 16);
+  }
 
   /** Records each value that the row changes. A new item has no earlier values, so the preview does not show it. */
   add(line: number, difference: ItemDifference): void {
-    if (difference.kind === "added") return;
+    if (difference.kind === "added")
+      return void this.#hash.update(JSON.stringify(toListedChange(0, difference)));
     const { item, edit } = difference;
     const addValue = (
       field: string,
@@ -99,6 +110,8 @@ export class ChangePreview {
       after: ChangedValue["after"] = null,
       locationField: Pick<ChangedValue, "location"> = {},
     ): void => {
+      const change = field === "onHand" ? Number(after) - Number(before) : [before, after];
+      this.#hash.update(JSON.stringify([item.id, field, locationField, change]));
       this.#countAndKeepIfLarge({ line, name: item.name, field, ...locationField, before, after });
     };
     if (edit.priceMinor !== undefined) addValue("priceMinor", item.priceMinor, edit.priceMinor);

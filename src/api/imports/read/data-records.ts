@@ -10,6 +10,7 @@ import type { FoundTable } from "./found-table.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
 import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
 import { decodeText } from "./text-encoding.ts";
+import { readSheetCell } from "./xlsx/sheet-cell.ts";
 
 /**
  * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
@@ -28,9 +29,10 @@ export async function* dataRecords({ bytes, encoding, header }: FoundTable): Asy
       await setImmediate();
     }
     if (record.line <= line || omittedLines?.has(record.line)) continue;
-    const cells = record.cells.map(trimCell);
+    const sheetCells = header.isSheet ? record.cells.map(readSheetCell) : undefined;
+    const cells = (sheetCells?.map(({ text }) => text) ?? record.cells).map(trimCell);
     if (!record.isUnclosed && (isBlank(cells) || repeatsHeadings(cells, headings))) continue;
-    yield { ...record, cells };
+    yield { ...record, cells, ...(sheetCells && { values: sheetCells.map(({ value }) => value) }) };
   }
 }
 

@@ -5,7 +5,6 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import { quoteCsvCell } from "../cells/workbook-cells.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
@@ -13,6 +12,7 @@ import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
 import type { HeadingRow } from "./heading-row.ts";
 import { readRecords } from "./table-records.ts";
 import { chunkBytes, decodeText, encodingOf } from "./text-encoding.ts";
+import { quoteCsvCell, withoutValues } from "./xlsx/sheet-cell.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 import type { SheetText } from "./xlsx/workbook-sheets.ts";
 
@@ -82,7 +82,7 @@ function findTableInText<Header extends HeadingRow>(
 ): FoundTable<Header> | Finding {
   // `decodeText` yields the text in pieces. The heading row is searched for only in the first piece.
   const [start = ""] = decodeText(bytes, encoding);
-  const header = kind.findHeader(start, isSheet);
+  const header = kind.findHeader(isSheet ? withoutValues(start) : start, isSheet);
   const lines = start.split(/\r\n?|\n/);
   const isCut = bytes.length > chunkBytes;
   // A line that fills most of the piece, and goes on, may well be the row of headings that was not found.

@@ -7,11 +7,14 @@
  */
 
 import { importLimits } from "../findings/limits.ts";
+import type { CellValue } from "./xlsx/sheet-cell.ts";
 
 export interface TableRecord {
   /** The line on which the record begins, from 1. */
   readonly line: number;
   readonly cells: readonly string[];
+  /** For a workbook's row, the numbers and dates behind its cells' texts, by column index. */
+  readonly values?: readonly (CellValue | undefined)[];
   /** Set if the record has an unclosed quotation mark. The rest of the file would be a single cell, and is not read. */
   readonly isUnclosed?: true;
   /** Set with `isUnclosed` if the record has not ended within `importLimits.rowCharacters`. */

@@ -95,9 +95,11 @@ const importSummarySchema = namedSchema(
       ...tableReadingFields,
     },
     {
-      // The fields from here on are optional. `example` is present if the encoding had to be guessed. It is a word of
-      // the file with an accent, by which the user can check the guess.
-      example: string,
+      // The fields from here on are optional.
+      previewId: describe(
+        "Identifies the changes. Send a dry run's `previewId` in the parameter `preview`, to import exactly what the dry run showed.",
+        string,
+      ),
       sheet: sheetSchema,
       columnTable: columnTableSchema,
       delivery: describe(

@@ -25,13 +25,13 @@ import type { RouteContext } from "../../http/route-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { finding } from "../../imports/findings/finding.ts";
 import { without } from "../../imports/findings/remedies.ts";
-import { mergedUnitsProblem } from "../../imports/read/merged-units.ts";
 import {
   applyCommittedImport,
   importRefusalProblem,
   notImportedProblem,
   submitImport,
 } from "../../imports/submit/import-submission.ts";
+import { previewProblem } from "../../imports/submit/preview-check.ts";
 import { fileRefusedHttpError, marketRefusalFinding } from "./finding-replies.ts";
 import { type ImportOptions, jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
@@ -82,15 +82,14 @@ export class ItemImporter {
     const planned = await planImport(context, bytes, options);
     // Instead of a plan, `planImport` may return an array of the errors that prevent one.
     if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
-    const { findings } = planned.plan;
-    const { table, perLocationColumns } = planned.file;
-    const perLocation = perLocationColumns.map(({ columnIndex }) => columnIndex);
-    const merged = mergedUnitsProblem(table, [table.header.columns.get("quantity"), ...perLocation]);
-    if (merged) return respondProblem(http, fileRefusedHttpError([merged]));
+    const { findings, writer, preview } = planned.plan;
+    const earlierDelivery = planned.delivery?.earlier;
+    // A request that changes nothing overwrites nothing, so a client may repeat one whose reply was lost.
+    if (findings.problemCount === 0 && !earlierDelivery && writer.parts.length > 0)
+      findings.add(previewProblem(preview, options.preview));
     if (!dryRun && findings.problemCount > 0)
       return respondProblem(http, fileRefusedHttpError(findings.problems, findings.problemCount));
 
-    const earlierDelivery = planned.delivery?.earlier;
     const outcome = earlierDelivery
       ? await this.#skipDelivery(planned, earlierDelivery, dryRun)
       : await this.#submit(http, planned, options);

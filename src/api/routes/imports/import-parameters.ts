@@ -68,6 +68,10 @@ export const importOptions = {
     "If true, nothing is imported. The reply says what would change, and lists every problem.",
     queryBoolean,
   ),
+  preview: parameter(
+    "The `previewId` of a dry run. If the import would now make other changes, because a colleague has changed a value that it overwrites, it is refused with the finding `outdated-preview`.",
+    text,
+  ),
   setStock: parameter(
     "If true, the file's quantities replace the stock of existing items, as after counting the shelves.",
     queryBoolean,
@@ -108,7 +112,10 @@ export const importOptions = {
   ),
   sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
   note: parameter("Your reason for the change. The change feed shows this note.", text),
-  encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
+  encoding: parameter(
+    "The file's encoding, such as `windows-1250`, if it is not UTF-8 and has no byte order mark.",
+    anyText,
+  ),
 };
 
 export type ImportOptions = ValuesOf<typeof importOptions>;

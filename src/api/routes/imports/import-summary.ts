@@ -32,6 +32,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     changes: listedChanges,
     preview: preview.largest(),
     previewCount: preview.count,
+    previewId: preview.id,
     problemCount: findings.problemCount,
     problems: findings.problems.map(findingToProblemJson),
     warningCount: findings.warningCount,

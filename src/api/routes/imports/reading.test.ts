@@ -107,7 +107,7 @@ test("a format's fixed text belongs to a code, and not to an amount", async (t) 
     edited(buildWorkbook({ Items }), "xl/styles.xml", "&quot;A-&quot;000", `&quot;${prefix}&quot;0`);
   assert.deepEqual(await send(world, withPrefix("SKU")), []);
   assert.deepEqual(await itemsWithSku(world), ["SKU7 Ant 3 5"]);
-  assert.match((await send(world, withPrefix("R")))[0]?.problem ?? "", /formatted as R,/);
+  assert.match((await send(world, withPrefix("R")))[0]?.problem ?? "", /"3 R" is not in USD/);
 });
 
 test("a date without a zone is refused alike in a text and in a date cell", async (t) => {

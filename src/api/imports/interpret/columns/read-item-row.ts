@@ -1,9 +1,8 @@
 /** Parses one row of an imported item file. item-row.ts explains the fields of the row before and after parsing. */
 
 import { type TermName, termNames } from "../../../../market/items/term-declarations.ts";
-import { cellText, formulaProblem } from "../../cells/cell-text.ts";
+import { cellText, formulaProblem, uncomputedFormula } from "../../cells/cell-text.ts";
 import { readPairs } from "../../cells/pair-list.ts";
-import { uncomputedFormula } from "../../cells/workbook-cells.ts";
 import { Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { parseExportedCell } from "./exported-item.ts";

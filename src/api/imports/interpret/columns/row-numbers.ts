@@ -3,13 +3,7 @@
 import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../../market/values/names.ts";
 import { restoreFormulas } from "../../cells/formula-text.ts";
-import { type DecimalMark, mayMeanCurrency, type NumberFormat, readNumber } from "../../cells/numbers.ts";
-import {
-  displayFormatOf,
-  isDateCell,
-  withoutCodeFormat,
-  withoutNumberMarker,
-} from "../../cells/workbook-cells.ts";
+import { type DecimalMark, type NumberFormat, readNumber } from "../../cells/numbers.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { canonicalHeading, type FieldTexts, type ItemField, numberFields } from "./item-fields.ts";
@@ -55,10 +49,6 @@ export function readPricesAndLimits(cells: FieldTexts, format: RowFormat, warn: 
 const shopPriceDecimalsMax = 6;
 
 function readPrice(cell: string, format: RowFormat, warn: AddRowWarning): NumberOrReason {
-  // A workbook's numeric cell may carry a tag for its display format, such as a currency. Other cells have no tag.
-  const shown = displayFormatOf(cell);
-  if (shown !== "" && !isDateCell(cell) && !mayMeanCurrency(shown, format.currency))
-    return `is formatted as ${shown}, but the market's currency is ${format.currency}. Convert it, or change the cell's format`;
   const price = readNumberCell(cell, format, { decimals: format.decimals, currency: format.currency });
   if (typeof price === "number" || !format.roundsPrices) return price;
   // The price may have failed only because it has too many decimals. So read it again with more decimals, and round it.
@@ -115,11 +105,8 @@ function readQuantity(cell: string, format: RowFormat, warn: AddRowWarning): Num
 }
 
 function readNumberCell(cell: string, format: RowFormat, rules: Omit<NumberFormat, "mark">): NumberOrReason {
-  // The workbook reader appends a marker to a numeric cell that has decimals or a currency. A marked cell uses the
-  // decimal point, even if the file's text cells have a decimal comma.
-  const text = withoutNumberMarker(withoutCodeFormat(cell));
-  return readNumber(text, { ...rules, mark: text === cell ? format.mark : "." });
+  return readNumber(cell, { ...rules, mark: format.mark });
 }
 
 const invalidNumberProblem = (what: string, cell: string, why: string): Finding =>
-  finding.invalidValue`The ${what} ${{ value: withoutNumberMarker(cell) }} ${why}.`;
+  finding.invalidValue`The ${what} ${{ value: cell }} ${why}.`;

@@ -3,7 +3,6 @@
 import { cleanName } from "../../../../market/values/names.ts";
 import { cellText, corruptedTextPattern, formulaProblem } from "../../cells/cell-text.ts";
 import { shortenText, toSingleLine } from "../../cells/fitted-text.ts";
-import { withoutNumberMarker } from "../../cells/workbook-cells.ts";
 import { Finding, finding, type Phrase, phrase } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { canonicalHeading, type FieldTexts } from "./item-fields.ts";
@@ -23,7 +22,7 @@ type RowTexts = Partial<Record<TextField, string>>;
 export function readTexts(cells: FieldTexts, warn: AddRowWarning): RowTexts | Finding {
   const texts: RowTexts = {};
   for (const field of textFields) {
-    const cell = withoutNumberMarker(cells[field] ?? "");
+    const cell = cells[field] ?? "";
     if (cell === "") continue;
     const text = readText(field, cell, warn);
     if (text instanceof Finding) return text;

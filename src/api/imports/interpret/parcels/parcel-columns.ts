@@ -5,7 +5,6 @@
 
 import { cellText } from "../../cells/cell-text.ts";
 import { readInteger } from "../../cells/numbers.ts";
-import { withoutCodeFormat } from "../../cells/workbook-cells.ts";
 import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import type { FieldList } from "../../map/column-answers.ts";
 import { headingKey } from "../../map/heading-key.ts";
@@ -49,12 +48,9 @@ export const parcelVocabulary: Vocabulary<ParcelField> = {
   },
 };
 
-/**
- * Reads an order's number: `17` or `#17`, and a workbook's number 17 that is displayed as `ORD-0017`. The plain text
- * `ORD-0017` gives `undefined`, because it may be another system's number.
- */
+/** Reads `17` or `#17`. The text `ORD-0017` gives `undefined`, because it may be another system's number. */
 export const readOrderNumber = (cell: string): number | undefined =>
-  readInteger(cellText(withoutCodeFormat(cell)).replace(/^#\s*/, ""));
+  readInteger(cellText(cell).replace(/^#\s*/, ""));
 
 /** The words that mark a shipping label as canceled, as alternatives of a regular expression. */
 export const voidWords = "void|voided|cancell?ed|refunded|deleted|failed|rejected|storniert|annulée?";

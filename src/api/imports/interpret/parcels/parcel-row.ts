@@ -11,9 +11,8 @@ import { requestLimits } from "../../../../market/values/request-limits.ts";
 import { integerIn, quantity, text } from "../../../http/schemas/fields.ts";
 import { object, optional, readValue } from "../../../http/schemas/reader.ts";
 import { cellText, formulaProblem } from "../../cells/cell-text.ts";
-import { readInteger } from "../../cells/numbers.ts";
+import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
 import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
-import { displayFormatOf } from "../../cells/workbook-cells.ts";
 import { saysNoPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding, phrase } from "../../findings/finding.ts";
 import type { WarningCollector } from "../../findings/warning-collector.ts";
@@ -65,11 +64,10 @@ const errorInTrackingPattern = /#N\/A|#\p{L}+[!?]/iu;
 export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRow | Finding | undefined {
   const { line: fileLine, cells } = record;
   const { header, columns, statuses, rowWarnings } = table;
-  const rawCell = (field: ParcelField): string => {
-    const columnIndex = columns.get(field);
-    return columnIndex === undefined ? "" : (cells[columnIndex] ?? "");
-  };
-  const cell = (field: ParcelField): string => cellText(rawCell(field)).trim();
+  const cell = (field: ParcelField): string => cellText(cells[columns.get(field) ?? -1] ?? "").trim();
+  const value = (field: ParcelField) => record.values?.[columns.get(field) ?? -1];
+  /** A workbook may show the number 17 as `ORD-0017`. */
+  const number = (field: ParcelField): string => unambiguousNumber(value(field)?.number ?? "") || cell(field);
   const tracking = cell("tracking");
   const malformed = recordProblem(record, header);
   if (malformed !== undefined) return malformed;
@@ -87,10 +85,10 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
   if (formulaError !== undefined) return formulaError;
   if (errorInTrackingPattern.test(tracking))
     return finding.damagedValue`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
-  const order = readOrderNumber(rawCell("order"));
+  const order = readOrderNumber(number("order"));
   if (order === undefined)
     return finding.invalidValue`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
-  if (isCorruptedCode(tracking) || displayFormatOf(rawCell("tracking")) === "date")
+  if (isCorruptedCode(tracking) || value("tracking")?.isDate)
     return finding.damagedValue`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
   const texts = readValue(rowTextsSchema, {
     tracking,
@@ -107,7 +105,7 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
   if (row.isStopped) return row;
   const coversWholeOrder = cell("line") === "" && cell("quantity") === "";
   if (coversWholeOrder) return row;
-  const [orderLine, quantity] = [readInteger(cell("line")), readInteger(cell("quantity"))];
+  const [orderLine, quantity] = [readInteger(number("line")), readInteger(number("quantity"))];
   if (cell("line") === "" && quantity !== undefined) return { ...row, statedQuantity: quantity };
   if (orderLine === undefined || quantity === undefined)
     return finding.invalidValue`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;

@@ -145,6 +145,6 @@ test("a Wix variant costs its product's price plus its surcharge, and both amoun
   for (const surcharge of ["2", "$2.00", "+$2"])
     assert.match(await priced("$10.50", surcharge), /^Cap - S 1250/);
   for (const surcharge of ["-$2", "$-2"]) assert.match(await priced("10.50", surcharge), /^Cap - S 850/);
-  assert.match(await priced("€10.50", "2"), /market's currency is USD/);
+  assert.match(await priced("€10.50", "2"), /is not in USD/);
   assert.match(await priced("$10.50", "€2"), /"\$10.50 plus €2"/);
 });

@@ -11,9 +11,13 @@
 
 import { productTermNames } from "../../../../market/items/term-declarations.ts";
 import { foldName } from "../../../../market/values/names.ts";
-import { detectCellDecimalMark, readNumber, stripNumberFormatting } from "../../cells/numbers.ts";
+import {
+  detectCellDecimalMark,
+  readNumber,
+  stripNumberFormatting,
+  unambiguousNumber,
+} from "../../cells/numbers.ts";
 import type { Pair } from "../../cells/pair-list.ts";
-import { displayFormatOf, numberCell, withoutNumberMarker } from "../../cells/workbook-cells.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
 import { type Product, toProductKey } from "./product-index.ts";
 import { type RowLayout, readRowOptions } from "./row-layout.ts";
@@ -88,16 +92,14 @@ const numberRepeatedNames = (options: readonly Pair[]): readonly Pair[] =>
  */
 function addSurcharge(priceCell: string, surcharge: string): string {
   if (surcharge === "") return priceCell;
-  // A number cell of an Excel workbook also carries a marker and its display format, such as `€`.
-  const priceText = withoutNumberMarker(priceCell);
-  const price = readAmount(priceText);
+  const price = readAmount(priceCell);
   const extra = readAmount(surcharge.replace(minusSignPattern, "").replace(/^\+/, ""));
-  const currencies = new Set([displayFormatOf(priceCell), price.currency, extra.currency].filter(Boolean));
+  const currencies = new Set([price.currency, extra.currency].filter(Boolean));
   if (price.millionths === undefined || extra.millionths === undefined || currencies.size > 1)
-    return `${priceText} plus ${surcharge}`;
+    return `${priceCell} plus ${surcharge}`;
   const [currency] = currencies;
   const sign = minusSignPattern.test(surcharge) ? -1 : 1;
-  return numberCell(String((price.millionths + sign * extra.millionths) / 10 ** decimals), currency);
+  return unambiguousNumber(String((price.millionths + sign * extra.millionths) / 10 ** decimals), currency);
 }
 
 /** Amounts are added in millionths, because shop platforms store prices with up to 6 decimals. */

@@ -2,20 +2,11 @@
  * Converts the sheets of an imported .xlsx workbook to CSV, so that the rest of the import reads them like a text
  * file. This can take seconds, so it runs in a worker thread.
  */
-import { isErrorValue } from "../../cells/cell-text.ts";
-import {
-  codeCell,
-  dateCell,
-  numberCell,
-  quoteCsvCell,
-  scientificCell,
-  serialDaysToUnixMs,
-  uncomputedFormula,
-} from "../../cells/workbook-cells.ts";
 import { saveAsCsvAdvice } from "../../findings/remedies.ts";
 import { readRecords, type TableRecord } from "../table-records.ts";
-import { formatCode } from "./cell-format.ts";
 import { type MergedRange, withMergedCells } from "./merged-cells.ts";
+import { quoteCsvCell, writeSheetCell } from "./sheet-cell.ts";
+import { type StoredCell, shownCell } from "./shown-cell.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {
   elementValueVisitor,
@@ -69,14 +60,6 @@ function mergeCells(writer: SheetWriter, ranges: readonly MergedRange[]): Map<nu
   return mergedColumns;
 }
 
-interface StoredCell {
-  /** `n` number, `s` shared string, `b` boolean, `d` ISO date or `e` error. Any other type is read as text. */
-  readonly type: string;
-  /** The index of the cell's number format in `WorkbookContents.formats`. */
-  readonly style: number;
-  isFormula: boolean;
-}
-
 /** Gives 1 for `A`, and 27 for `AA`. */
 const columnNumber = (letters: string): number =>
   [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - "A".charCodeAt(0) + 1, 0);
@@ -111,7 +94,7 @@ function sheetCellVisitor(
   const isColumnHidden = new Uint8Array(workbookLimits.columns);
   let cell: StoredCell = { type: "n", style: 0, isFormula: false };
   const values = elementValueVisitor("c", (value) => {
-    const text = cellText(value.trim(), cell, contents).trim();
+    const text = writeSheetCell(shownCell(value.trim(), cell, contents));
     writer.write(row, column, text);
     if (isRowHidden && text !== "") hiddenLines.add(row);
     if (isColumnHidden[column - 1] && text !== "") hiddenColumns.add(column - 1);
@@ -135,36 +118,6 @@ function sheetCellVisitor(
       cell = { type: attribute("t") ?? "n", style: Number(attribute("s") ?? 0), isFormula: false };
     },
   };
-}
-
-/** Converts a cell's stored value to its text in the CSV, according to its type and number format. */
-function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
-  // Programs that write formulas without computing them store an empty value or 0 as the result. A 0 may also be a
-  // real result, so it counts as uncomputed only if the workbook says that it needs to be calculated.
-  const isUncomputedFormula =
-    isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation);
-  if (isUncomputedFormula) return uncomputedFormula;
-  if (value === "") return "";
-  const { isDate, isScientific, codeTexts, aroundText, hasTwoDecimals, currency } =
-    contents.formats[style] ?? {};
-  const shownText = (text: string): string => (aroundText && text !== "" ? aroundText.join(text) : text);
-  if (type === "s") return shownText(contents.strings[Number(value)] ?? "#REF!");
-  if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";
-  // A stored time has no zone. The appended `Z` prevents it from being parsed as the server's local time.
-  if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
-  if (type === "e") return isErrorValue(value) ? value : "#VALUE!";
-  if (type !== "n") return shownText(value);
-  if (isDate) return dateCell(serialDaysToUnixMs(Number(value), contents.countsFrom1904));
-  // Writers spell one number in several ways: Google Sheets stores 424 as `424.0`.
-  const number = numberCell(value, currency, hasTwoDecimals);
-  // Excel turns a sku such as `12E3` into the number 12000, and only the cell's scientific format reveals that. Mark
-  // such cells. Numbers with more than six significant digits are left alone, because they are numeric codes that have
-  // kept their digits.
-  if (isScientific && /^\d{1,6}0+$/.test(number)) return scientificCell(value);
-  const integer = codeTexts && numberCell(value);
-  return integer && /^\d+$/.test(integer)
-    ? codeCell(formatCode(integer, codeTexts), integer, currency)
-    : number;
 }
 
 /** Writes the CSV text of all sheets into one buffer, one sheet after another. */

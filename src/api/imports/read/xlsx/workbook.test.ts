@@ -4,6 +4,7 @@ import { unzipSync, zipSync } from "fflate";
 import { openItemFile } from "../../interpret/open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
+import { withoutValues } from "./sheet-cell.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
@@ -41,7 +42,7 @@ test("reading a workbook keeps the digits of skus, removes floating-point noise 
   ]);
   assert.match(
     read.rows.slice(4).join("\n"),
-    /^7: .*"1.234" has more than 2.*\n8: .*"#REF!".*\n9: .* like a date/,
+    /^7: .*"1.2340" has more than 2.*\n8: .*"#REF!".*\n9: .* like a date/,
   );
   assert.deepEqual([read.sheet, read.warnings[0]], ["Items", 'These sheets were not read: "Help".']);
 });
@@ -96,14 +97,14 @@ test("a workbook with a cell far outside its table is refused, and so is a zip f
 
 async function sheetToCsv(sheet: string): Promise<string> {
   const sheets = await readSheetTexts(buildWorkbook({ Items: sheet }));
-  return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
+  return "problem" in sheets ? sheets.problem : withoutValues(new TextDecoder().decode(sheets[0]?.bytes));
 }
 
 test("a workbook cell in scientific format keeps its exponent, so that an import can recognise a corrupted sku", async () => {
   const text = await sheetToCsv(
     sheetXml([[['s="4"', "12000"], ['s="4"', "4006381333930"], numericCell("12000")]]),
   );
-  assert.match(text, /^1\.2E\+4.,4006381333930,12000\n$/);
+  assert.match(text, /^1\.2E\+4,4006381333930,12000\n$/);
 });
 
 test("a formula without a saved value becomes #FORMULA!, but a formula whose value is an empty string becomes an empty cell", async () => {
@@ -134,7 +135,7 @@ test("a price cell whose format shows another currency than the market's is refu
       ["A", ['s="3"', "1200"]],
     ]),
   });
-  assert.match((await summarizeFile(file)).rows.join(), /^2: The price "1200" is formatted as ¥, .* USD/);
+  assert.match((await summarizeFile(file)).rows.join(), /^2: The price "1200 ¥" is not in USD/);
   assert.deepEqual((await summarizeFile(file, { currency: "CNY" })).rows, ["A 120000"]);
   const signs = { '"R$" 0.00': "R$", '#,##0"円"': "円", "0\\ [$CHF]": "CHF", "\\£0;[Red]0": "£" };
   for (const [code, currency] of Object.entries(signs))
@@ -211,7 +212,7 @@ test("a code is read as its format shows it, however the writer spells the numbe
       ['s="5"', "7.0"],
     ],
   ]);
-  assert.equal((await sheetToCsv(others)).replaceAll("\uffff", ""), "1.2E+4,101.10,1.234,7\n");
+  assert.equal(await sheetToCsv(others), "1.2E+4,101.10,1.234,7\n");
   const shown = (code: string): string => formatCode("424", parseCellFormat(164, code).codeTexts ?? ["", ""]);
   const codes = {
     "00000;@": "00424",

@@ -1,0 +1,44 @@
+/** Tests that an import that names its preview applies exactly what the preview showed, or nothing. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { allItems, importSuccessfully, postImport } from "./import.test-support.ts";
+
+/** Each case has a job, its file, what happens after the preview, and the resulting price and free stock. */
+const cases = [
+  ["job=count", "sku,counted\nM,25", "delivery", "refused 5 76"],
+  ["job=count", "sku,counted\nM,25", "order", "imported 5 23"],
+  ["job=count", "sku,counted\nM,25", "price", "imported 7 25"],
+  ["job=count", "sku,counted\nM,26", "delivery", "refused 5 76"],
+  ["job=edit", "sku,price\nM,6", "price", "refused 7 26"],
+  ["job=edit", "sku,price\nM,5", "price", "refused 7 26"],
+  ["job=edit", "sku,price\nM,6", "delivery", "imported 6 76"],
+  ["job=edit", "sku,price\nM,6", "order", "imported 6 24"],
+  ["job=receive&delivery=B", "sku,quantity\nM,3", "delivery", "imported 5 79"],
+  ["job=receive&delivery=B", "sku,quantity\nM,3", "order", "imported 5 27"],
+] as const;
+
+for (const [job, file, event, expected] of cases)
+  test(`${job} of ${JSON.stringify(file)}, with a colleague's ${event} after the preview: ${expected}`, async (t) => {
+    const world = await startWorldForTest(t);
+    await importSuccessfully(world, "name,sku,price,quantity,requires shipping\nMug,M,5,26,yes");
+    const { body } = await postImport(world, file, `?${job}&dryRun=true`);
+    const { previewId } = body.data as unknown as { previewId: string };
+    if (event === "price") await importSuccessfully(world, "sku,price\nM,7");
+    else if (event === "delivery")
+      await importSuccessfully(world, "sku,quantity\nM,50", "?job=receive&delivery=A");
+    else await world.post("/orders", { lines: [{ name: "Mug", quantity: 2 }] });
+
+    const outcome = async (id: string): Promise<[string, string | undefined]> => {
+      const { error } = (await postImport(world, file, `?${job}&preview=${id}`)).body;
+      const [problem] = Reflect.get(error ?? {}, "problems") ?? [];
+      assert.equal(problem?.code, error && "outdated-preview");
+      const mug = (await allItems(world)).find(({ sku }) => sku === "M");
+      return [`${error ? "refused" : "imported"} ${mug?.price} ${mug?.quantity}`, problem?.facts.previewId];
+    };
+    const [first, newId] = await outcome(previewId);
+    assert.equal(first, expected);
+    // The refusal's preview is accepted. After a success, a repeated request changes nothing more.
+    const [second] = await outcome(newId ?? previewId);
+    assert.match(second, newId ? /^imported/ : new RegExp(`^${first}$`));
+  });
