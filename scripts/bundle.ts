@@ -16,7 +16,7 @@ const replicaThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqli
 const frontendThreads = [
   "src/processes/frontend/pages/page-renderer-thread.ts",
   "src/ui/manual/manual-thread.ts",
-  "src/api/imports/read/xlsx/workbook-thread.ts",
+  "src/imports/read/xlsx/workbook-thread.ts",
 ];
 
 /** The programs to bundle, each with the entry modules of its threads. */

@@ -24,6 +24,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "protocol",
     "replication",
     "storage",
+    "imports",
     "api",
     "ui",
     "processes",
@@ -31,7 +32,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "cli",
   ],
   "src/recovery": ["plan", "sources", "carry-over", "survey", "report", "carry-out", "entrances"],
-  "src/api/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan", "submit"],
+  "src/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan", "submit"],
   "src/features": [
     "customers",
     "orders",

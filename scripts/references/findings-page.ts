@@ -1,5 +1,5 @@
 /** Generates docs/reference/findings.md from the table that decides what each finding does. */
-import { findingCodes } from "../../src/api/imports/findings/finding-codes.ts";
+import { findingCodes } from "../../src/imports/findings/finding-codes.ts";
 import { inlineCode, type MarkdownBlocks, markdownTable } from "./blocks.ts";
 
 export function findingsPage(): MarkdownBlocks {

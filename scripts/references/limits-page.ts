@@ -9,10 +9,6 @@ import {
   outboxLimits,
   queryLimits,
 } from "../../src/api/http/request/limits.ts";
-import { importLimits } from "../../src/api/imports/findings/limits.ts";
-import { parcelRowsMax } from "../../src/api/imports/interpret/parcels/parcel-file.ts";
-import { chunkBytes } from "../../src/api/imports/read/text-encoding.ts";
-import { workbookLimits } from "../../src/api/imports/read/xlsx/workbook-limits.ts";
 import { buyerHoldSecondsMax } from "../../src/api/routes/holds/limits.ts";
 import { liveLimits } from "../../src/api/routes/live/limits.ts";
 import { latestRules, rulesOf } from "../../src/app/schema.ts";
@@ -28,6 +24,10 @@ import { waitingListLimits } from "../../src/features/waiting-lists/tables.ts";
 import { saleLimits } from "../../src/features/waiting-room/tables.ts";
 import { concurrencyMax } from "../../src/features/webhooks/limits.ts";
 import { webhookRules } from "../../src/features/webhooks/tables.ts";
+import { importLimits } from "../../src/imports/findings/limits.ts";
+import { parcelRowsMax } from "../../src/imports/interpret/parcels/parcel-file.ts";
+import { chunkBytes } from "../../src/imports/read/text-encoding.ts";
+import { workbookLimits } from "../../src/imports/read/xlsx/workbook-limits.ts";
 import { restockedItemsMax } from "../../src/market/definition/definition-validation.ts";
 import { metadataLimits } from "../../src/market/values/metadata.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { testSeed } from "../../scripts/test-seed.ts";
-import type { ColumnTable } from "../../src/api/imports/map/column-question.ts";
+import type { ColumnTable } from "../../src/imports/map/column-question.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
 import { seededRandom } from "../../src/lib/random.ts";
 import { shopFor } from "../../src/processes/frontend/test-support/shop.test-support.ts";

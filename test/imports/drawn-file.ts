@@ -2,11 +2,7 @@
  * Draws what somebody wants to change in a market, and writes the file with which they try it. It shares no code and no
  * list of words with the importer.
  */
-import {
-  buildWorkbook,
-  numericCell,
-  sheetXml,
-} from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
+import { buildWorkbook, numericCell, sheetXml } from "../../src/imports/read/xlsx/workbook.test-support.ts";
 import type { Dice } from "../intent/table-spellings.ts";
 import type { Books, Item } from "./drawn-market.ts";
 

@@ -2,11 +2,7 @@
  * Draws the units that truly arrived or lie on the shelves, and then writes a delivery note or a count sheet about them,
  * with the traps that real ones have. It shares no code and no list of words with the reader.
  */
-import {
-  buildWorkbook,
-  numericCell,
-  sheetXml,
-} from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
+import { buildWorkbook, numericCell, sheetXml } from "../../src/imports/read/xlsx/workbook.test-support.ts";
 import type { Dice, Table } from "./table-spellings.ts";
 
 export type Job = "receive" | "count";

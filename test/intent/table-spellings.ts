@@ -1,5 +1,5 @@
 /** Writes a table in one of the many ways in which people, spreadsheets and other programs save it. */
-import { buildWorkbook, sheetXml } from "../../src/api/imports/read/xlsx/workbook.test-support.ts";
+import { buildWorkbook, sheetXml } from "../../src/imports/read/xlsx/workbook.test-support.ts";
 import { integerBetween, type Random } from "../../src/lib/random.ts";
 
 export type Table = readonly (readonly string[])[];

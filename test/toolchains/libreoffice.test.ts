@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { findProgram, installMissingTools } from "../../scripts/debian-tools.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
-import { labelsPath, shopWithFormulas } from "../../src/api/imports/interpret/formula-shop.test-support.ts";
+import { labelsPath, shopWithFormulas } from "../../src/imports/interpret/formula-shop.test-support.ts";
 
 const calc = { debianPackage: "libreoffice-calc", isThere: () => findProgram("localc") !== undefined };
 installMissingTools([calc]);

@@ -196,7 +196,7 @@ const recordMutants: MutantTable = {
   },
   "imported-parcel-ships-again": {
     rule: "a table of parcels can be imported again",
-    file: "api/imports/plan/parcel-command.ts",
+    file: "imports/plan/parcel-command.ts",
     from: "once: true,",
     to: "",
   },

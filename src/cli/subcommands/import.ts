@@ -5,10 +5,10 @@
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { quoteCellText } from "../../api/imports/findings/quote-cell-text.ts";
-import { parseUserColumnMapping } from "../../api/imports/interpret/columns/user-column-mapping.ts";
 import type { components } from "../../client/api.generated.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
+import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";
+import { parseUserColumnMapping } from "../../imports/interpret/columns/user-column-mapping.ts";
 import {
   CommandFailure,
   type ExitCode,

@@ -8,13 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { root } from "../../../scripts/check.ts";
+import { writeShop } from "../../../src/cli/new-shop/shop-files.ts";
+import { BazaarClient } from "../../../src/client/client.ts";
 import {
   buildWorkbook,
   numericCell,
   sheetXml,
-} from "../../../src/api/imports/read/xlsx/workbook.test-support.ts";
-import { writeShop } from "../../../src/cli/new-shop/shop-files.ts";
-import { BazaarClient } from "../../../src/client/client.ts";
+} from "../../../src/imports/read/xlsx/workbook.test-support.ts";
 import { quoteForShell } from "../../../src/lib/quote-for-shell.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "../market.test-support.ts";
 

@@ -21,12 +21,12 @@ import { dirname, join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../../lab/harness/processes.ts";
 import { isCi } from "../../../scripts/test-file.ts";
+import { BazaarClient } from "../../../src/client/client.ts";
 import {
   buildWorkbook,
   numericCell,
   sheetXml,
-} from "../../../src/api/imports/read/xlsx/workbook.test-support.ts";
-import { BazaarClient } from "../../../src/client/client.ts";
+} from "../../../src/imports/read/xlsx/workbook.test-support.ts";
 import { fullTest } from "../../../src/lib/depth.test-support.ts";
 import { programFolder } from "../../../src/lib/module-url.ts";
 import { crawlPages } from "../../../src/ui/manual/crawl.test-support.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Locator } from "playwright-core";
-import { buildWorkbook, sheetXml } from "../../../src/api/imports/read/xlsx/workbook.test-support.ts";
+import { buildWorkbook, sheetXml } from "../../../src/imports/read/xlsx/workbook.test-support.ts";
 import {
   assertAccessible,
   collectPageErrors,

@@ -2,6 +2,7 @@
 
 import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
+import { type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { boolean } from "../../../lib/codec.ts";
 import { findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
@@ -12,7 +13,6 @@ import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
 import { exportLimits } from "../../http/request/limits.ts";
-import { type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
 
 const movementColumns = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],

@@ -1,5 +1,7 @@
 /** The HTTP route that imports items from a spreadsheet or a shop system's export. */
 
+import { importLimits } from "../../../imports/findings/limits.ts";
+import { shopNames } from "../../../imports/interpret/shops/shop-header.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
@@ -15,8 +17,6 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
-import { importLimits } from "../../imports/findings/limits.ts";
-import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import { fileProblemSchema, fileRefusedError, fileWarningSchema } from "./finding-replies.ts";
 import { ItemImporter } from "./import-items.ts";
 import { importOptions } from "./import-parameters.ts";

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
+import { DeliveryTally } from "../../../imports/plan/delivery-tally.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
 import {
   allItems,
   exportItemsText,

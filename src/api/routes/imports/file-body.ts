@@ -1,10 +1,10 @@
 /** Receives a file as a request's body. Any content type is accepted, because the format is detected from the bytes. */
 
+import { importLimits } from "../../../imports/findings/limits.ts";
 import { headerValue } from "../../http/request/header-value.ts";
 import { isLastReplySent, type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { appendBytes, isCrossOrigin } from "../../http/request/json-body.ts";
 import { malformed, type Problem, problem } from "../../http/request/problem.ts";
-import { importLimits } from "../../imports/findings/limits.ts";
 
 const fileTooLargeProblem = problem(
   "too-large",

@@ -5,6 +5,8 @@
  * may settle it. A *question* is a problem with `choices` for the user to answer.
  */
 
+import { type Finding, finding, type Phrase, phrase } from "../../../imports/findings/finding.ts";
+import { commandOf, flagOf } from "../../../imports/findings/remedies.ts";
 import { present } from "../../../lib/assert.ts";
 import {
   type ErrorKind,
@@ -21,8 +23,6 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
-import { type Finding, finding, type Phrase, phrase } from "../../imports/findings/finding.ts";
-import { commandOf, flagOf } from "../../imports/findings/remedies.ts";
 
 const remedySchema = namedSchema(
   "Remedy",

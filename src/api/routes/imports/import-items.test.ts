@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeCommand } from "../../../app/schema.ts";
+import { ImportPlan } from "../../../imports/plan/import-plan.ts";
 import {
   type Answer,
   fetchAnswer,
@@ -8,7 +9,6 @@ import {
   startWorldForTest,
   statusAndReason,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { ImportPlan } from "../../imports/plan/import-plan.ts";
 
 const world = setUpSharedWorld();
 

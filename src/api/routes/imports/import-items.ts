@@ -10,6 +10,16 @@
  */
 
 import { type AddedDelivery, nameTakenBy } from "../../../features/imports/deliveries.ts";
+import { shortenText } from "../../../imports/cells/fitted-text.ts";
+import { finding } from "../../../imports/findings/finding.ts";
+import { without } from "../../../imports/findings/remedies.ts";
+import {
+  applyCommittedImport,
+  importRefusalProblem,
+  notImportedProblem,
+  submitImport,
+} from "../../../imports/submit/import-submission.ts";
+import { previewProblem } from "../../../imports/submit/preview-check.ts";
 import type { Position } from "../../../lib/units.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
@@ -22,16 +32,6 @@ import {
 import { malformed, type Problem } from "../../http/request/problem.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { shortenText } from "../../imports/cells/fitted-text.ts";
-import { finding } from "../../imports/findings/finding.ts";
-import { without } from "../../imports/findings/remedies.ts";
-import {
-  applyCommittedImport,
-  importRefusalProblem,
-  notImportedProblem,
-  submitImport,
-} from "../../imports/submit/import-submission.ts";
-import { previewProblem } from "../../imports/submit/preview-check.ts";
 import { fileRefusedHttpError, marketRefusalFinding } from "./finding-replies.ts";
 import { type ImportOptions, jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";

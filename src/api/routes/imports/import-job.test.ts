@@ -1,9 +1,9 @@
 /** The law: a delivery or count changes only stock, and only if the file has one meaning or the user has chosen one. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import type { Choice } from "../../../imports/findings/finding.ts";
+import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import type { Choice } from "../../imports/findings/finding.ts";
-import { buildWorkbook, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
 import {
   allItems,
   exportItemsText,

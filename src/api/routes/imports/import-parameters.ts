@@ -4,17 +4,17 @@
  */
 
 import { similarRowModes } from "../../../features/imports/operation.ts";
-import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
-import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
-import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
-import type { Answers, Job } from "../../imports/findings/job.ts";
-import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";
+import type { Answers, Job } from "../../../imports/findings/job.ts";
+import { quoteCellText } from "../../../imports/findings/quote-cell-text.ts";
 import {
   columnOptionName,
   itemColumnFields,
   stockFields,
-} from "../../imports/interpret/columns/user-column-mapping.ts";
-import { type FieldList, parseColumnAnswers } from "../../imports/map/column-answers.ts";
+} from "../../../imports/interpret/columns/user-column-mapping.ts";
+import { type FieldList, parseColumnAnswers } from "../../../imports/map/column-answers.ts";
+import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
+import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
+import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 
 /** The parameters about questions, which the import of parcels has too. */
 export const questionParameters = {

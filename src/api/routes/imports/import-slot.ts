@@ -1,7 +1,8 @@
 /** Runs one import at a time, because each keeps its whole file in memory. */
+
+import { importLimits } from "../../../imports/findings/limits.ts";
 import { type NodeHttpContext, respondProblem } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
-import { importLimits } from "../../imports/findings/limits.ts";
 import { receiveFile } from "./file-body.ts";
 
 const importInProgress = problem(

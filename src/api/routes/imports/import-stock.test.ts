@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readRecords } from "../../../imports/read/table-records.ts";
 import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { readRecords } from "../../imports/read/table-records.ts";
 import {
   exportItemsText,
   importErrorMessage,

@@ -1,8 +1,8 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
-import { columnOptionName } from "../../imports/interpret/columns/user-column-mapping.ts";
-import { isOwnExport } from "../../imports/interpret/table-header.ts";
-import type { DeliveryTally } from "../../imports/plan/delivery-tally.ts";
+import { columnOptionName } from "../../../imports/interpret/columns/user-column-mapping.ts";
+import { isOwnExport } from "../../../imports/interpret/table-header.ts";
+import type { DeliveryTally } from "../../../imports/plan/delivery-tally.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
 import type { PlannedImport } from "./plan-import.ts";
 

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
+import { buildWorkbook, numericCell, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { buildWorkbook, numericCell, sheetXml } from "../../imports/read/xlsx/workbook.test-support.ts";
 import { allItems } from "./import.test-support.ts";
 
 interface Problem {

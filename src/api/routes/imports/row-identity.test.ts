@@ -4,12 +4,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { shopNames } from "../../../imports/interpret/shops/shop-header.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { shopNames } from "../../imports/interpret/shops/shop-header.ts";
 import {
   allItems,
   exportItemsText,

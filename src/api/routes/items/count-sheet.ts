@@ -1,11 +1,11 @@
 /** Exports a count sheet: staff fill in its last column at the shelves, and import it as a count. */
 
+import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
+import { countSheetHeadings } from "../../../imports/interpret/columns/quantity-meaning.ts";
 import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
-import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
-import { countSheetHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
 
 export const countSheetParameter = parameter(
   "With `format=csv`: exports a count sheet, with the columns `sku`, `name`, `location`, `on hand at export` and an empty `counted`. Fill it in, and import it with `job=count`.",

@@ -1,17 +1,22 @@
 /** Exports all items as CSV, which can be edited and imported again, or as JSON Lines. */
 
+import {
+  byteOrderMark,
+  type Cell,
+  type CsvStyle,
+  csvLineFormatter,
+} from "../../../imports/cells/csv-table.ts";
+import { formatExportedCell } from "../../../imports/interpret/columns/exported-item.ts";
+import { canonicalHeading, type ItemField } from "../../../imports/interpret/columns/item-fields.ts";
+import { formatLinkCell, linkColumns } from "../../../imports/interpret/columns/link-columns.ts";
+import { readOnlyStockHeadings } from "../../../imports/interpret/columns/quantity-meaning.ts";
+import { formatLocationHeading } from "../../../imports/interpret/columns/store-columns.ts";
+import { fixedSaleTermColumns, formatSaleTermCell } from "../../../imports/interpret/columns/term-columns.ts";
 import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import { optionalColumnTerms } from "../../../market/items/term-declarations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
-import { byteOrderMark, type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
-import { formatExportedCell } from "../../imports/interpret/columns/exported-item.ts";
-import { canonicalHeading, type ItemField } from "../../imports/interpret/columns/item-fields.ts";
-import { formatLinkCell, linkColumns } from "../../imports/interpret/columns/link-columns.ts";
-import { readOnlyStockHeadings } from "../../imports/interpret/columns/quantity-meaning.ts";
-import { formatLocationHeading } from "../../imports/interpret/columns/store-columns.ts";
-import { fixedSaleTermColumns, formatSaleTermCell } from "../../imports/interpret/columns/term-columns.ts";
 
 const columnHeadings = (columns: readonly ItemField[]): readonly string[] =>
   columns.map((column) => canonicalHeading(column));

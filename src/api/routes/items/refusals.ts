@@ -1,11 +1,11 @@
 /** The HTTP errors for refusals that concern an item's name or stock. */
 
 import type { Refusal } from "../../../app/schema.ts";
+import { shortenText } from "../../../imports/cells/fitted-text.ts";
 import { commonErrorKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
-import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { outOfRangeMessage } from "./range-refusals.ts";
 
 /**

@@ -3,6 +3,9 @@
  * prices.
  */
 
+import { parcelFields } from "../../../imports/interpret/parcels/parcel-columns.ts";
+import { parcelRowsMax } from "../../../imports/interpret/parcels/parcel-file.ts";
+import { notImportedProblem } from "../../../imports/submit/import-submission.ts";
 import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
@@ -34,9 +37,6 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
-import { parcelFields } from "../../imports/interpret/parcels/parcel-columns.ts";
-import { parcelRowsMax } from "../../imports/interpret/parcels/parcel-file.ts";
-import { notImportedProblem } from "../../imports/submit/import-submission.ts";
 import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
 import { columnParameter, importOptions, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";

@@ -6,18 +6,18 @@
  * `TableReads`, `TableRefused` and `TableUnavailable` are about the market's database tables, not the spreadsheet.
  */
 
+import { Finding } from "../../../imports/findings/finding.ts";
+import { FindingList } from "../../../imports/findings/finding-list.ts";
+import type { Job } from "../../../imports/findings/job.ts";
+import { type ParcelFile, readParcelFile } from "../../../imports/interpret/parcels/parcel-file.ts";
+import { ImportLocations } from "../../../imports/match/import-locations.ts";
+import type { PickListLookup } from "../../../imports/match/parcels/pick-list.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { slicesOfWork, workPerTurn } from "../../../market/values/work.ts";
 import { TableReads, TableRefused, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondData, respondProblem } from "../../http/request/http-context.ts";
 import { problem } from "../../http/request/problem.ts";
-import { Finding } from "../../imports/findings/finding.ts";
-import { FindingList } from "../../imports/findings/finding-list.ts";
-import type { Job } from "../../imports/findings/job.ts";
-import { type ParcelFile, readParcelFile } from "../../imports/interpret/parcels/parcel-file.ts";
-import { ImportLocations } from "../../imports/match/import-locations.ts";
-import type { PickListLookup } from "../../imports/match/parcels/pick-list.ts";
 import {
   fileRefusedHttpError,
   findingToProblemJson,

@@ -11,6 +11,17 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { Refusal } from "../../../app/schema.ts";
+import { Finding, finding } from "../../../imports/findings/finding.ts";
+import type { Answers } from "../../../imports/findings/job.ts";
+import type { ParcelField } from "../../../imports/interpret/parcels/parcel-columns.ts";
+import type { ParcelFile } from "../../../imports/interpret/parcels/parcel-file.ts";
+import type { ParcelRow } from "../../../imports/interpret/parcels/parcel-row.ts";
+import type { ColumnAnswers } from "../../../imports/map/column-answers.ts";
+import { findMisnumberedRow } from "../../../imports/match/parcels/misnumbered-row.ts";
+import { isPickListCurrent, type ListedParts } from "../../../imports/match/parcels/pick-list.ts";
+import type { ImportedParcel } from "../../../imports/plan/parcel-command.ts";
+import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../../imports/plan/parcel-plan.ts";
+import { submitWithRequestId } from "../../../imports/submit/import-submission.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -18,17 +29,6 @@ import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { TableReads, TableUnavailable, workToShow } from "../../http/exports/table-reads.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
-import { Finding, finding } from "../../imports/findings/finding.ts";
-import type { Answers } from "../../imports/findings/job.ts";
-import type { ParcelField } from "../../imports/interpret/parcels/parcel-columns.ts";
-import type { ParcelFile } from "../../imports/interpret/parcels/parcel-file.ts";
-import type { ParcelRow } from "../../imports/interpret/parcels/parcel-row.ts";
-import type { ColumnAnswers } from "../../imports/map/column-answers.ts";
-import { findMisnumberedRow } from "../../imports/match/parcels/misnumbered-row.ts";
-import { isPickListCurrent, type ListedParts } from "../../imports/match/parcels/pick-list.ts";
-import type { ImportedParcel } from "../../imports/plan/parcel-command.ts";
-import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../imports/plan/parcel-plan.ts";
-import { submitWithRequestId } from "../../imports/submit/import-submission.ts";
 import { StockPicker } from "../orders/shipping/unshipped-orders.ts";
 
 /** The HTTP request that uploads the spreadsheet. The second type argument lists its query parameters. */

@@ -1,4 +1,6 @@
 /** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
+
+import { type Cell, type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { movementKinds } from "../../../market/money/cash-movements.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
@@ -23,7 +25,6 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
-import { type Cell, type CsvStyle, csvLineFormatter } from "../../imports/cells/csv-table.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
 import { type CashBookRow, readCashBook } from "./read-cash-book.ts";
 

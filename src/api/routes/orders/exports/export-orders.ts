@@ -1,12 +1,12 @@
 /** Exports orders as CSV or JSON Lines. Also selects the separate exports of payments and of lines to ship. */
 
+import { csvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import { csvStyleParameters } from "../../../http/exported.ts";
 import type { ExportOptions, TableTextGenerator } from "../../../http/exports/export-table.ts";
 import { malformed, type Problem } from "../../../http/request/problem.ts";
 import { oneOfWords, text } from "../../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../../http/schemas/reader.ts";
 import { parameter, queryBoolean } from "../../../http/schemas/url.ts";
-import { csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { orderConditions, orderConditionsProblem, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid } from "../reading/read-unpaid.ts";
 import { exportPayments } from "./export-payments.ts";

@@ -2,6 +2,8 @@
  * Exports the order lines that are still to ship, for printing labels. The file can be imported again with tracking
  * filled in.
  */
+
+import { byteOrderMark, type CsvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import type { PackingOrder } from "../../../../market/changes/packing-order.ts";
 import { parcelAtLocation } from "../../../../market/changes/parcel-at-location.ts";
 import { currentMetadata } from "../../../../market/changes/shown-order.ts";
@@ -9,7 +11,6 @@ import { exportedSku, type OrderLine } from "../../../../market/tables/order-lin
 import type { ItemRow, OrderState } from "../../../../market/tables/rows.ts";
 import { metadataForApi } from "../../../../market/values/metadata.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
-import { byteOrderMark, type CsvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import type { OrderConditions } from "../reading/order-conditions.ts";
 import { readUnpaidMark } from "../reading/read-unpaid.ts";
 import { readLocationName, readUnshippedOrders, StockPicker } from "../shipping/unshipped-orders.ts";

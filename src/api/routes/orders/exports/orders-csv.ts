@@ -3,6 +3,8 @@
  * amounts by item, by customer or by day. Fields of the whole order are repeated in each of its rows. Its total is
  * left out, because a sum over the rows would count it several times.
  */
+
+import { type CsvStyle, csvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import type { ItemId } from "../../../../lib/units.ts";
 import { remainingUnits } from "../../../../market/changes/order-changes.ts";
 import { currencyDecimals } from "../../../../market/definition/currency.ts";
@@ -10,7 +12,6 @@ import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import { currentReference } from "../../../../market/money/order-payment.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
-import { type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import type { UnpaidOrders } from "../reading/read-unpaid.ts";
 
 const orderCsvColumns = [

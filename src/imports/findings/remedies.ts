@@ -1,0 +1,103 @@
+/**
+ * Builds the remedies that an import offers with its errors and warnings. A remedy is a change to the request, such as
+ * skipping unknown items. It is a query parameter in the API, a flag on the command line, and a labelled control in the
+ * browser. Each builder returns a `Phrase`, which is inserted into the sentence that reports the problem.
+ *
+ * A remedy without a `value` removes its parameter. A remedy with `input` makes the browser ask the user for a text or
+ * a location, which is appended to `value`. So `value: ""` with `input` means that the user supplies the whole value.
+ */
+import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import type { Phrase, Remedy } from "./finding.ts";
+
+/** Builds a phrase that the command line and the browser word differently. The API's reply has both wordings. */
+export const byInterface = (onCommandLine: string, inBrowser: string): Phrase => ({
+  message: onCommandLine,
+  text: inBrowser,
+  facts: {},
+  remedies: [],
+});
+
+/** Offers a remedy. `onCommandLine` is usually a flag. The browser shows `labelPrefix` and the quoted label. */
+export function remedy(onCommandLine: string, offered: Remedy, labelPrefix = ""): Phrase {
+  return { ...byInterface(onCommandLine, `${labelPrefix}“${offered.label}”`), remedies: [offered] };
+}
+
+/** Builds a remedy that sets `parameter` to `value`. The command line shows it as a flag, such as `--similar new`. */
+const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
+  remedy(`${flagOf(parameter)} ${quoteForShell(value)}`, { parameter, value, label });
+
+/** Converts a parameter's name to its flag: `newLocation` becomes `--new-location`. */
+export const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
+
+/**
+ * Returns the command for a job, in backticks as a message quotes it. A *job* says what the file is for: `jobLabels`
+ * lists the jobs that a remedy can offer.
+ */
+export const commandOf = (job: string): string => `\`bazaar ${job === "edit" ? "import" : job}\``;
+
+const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" } as const;
+export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>
+  remedy(commandOf(job), { parameter: "job", value: job, label: jobLabels[job] });
+
+export const newItemsRemedy = flagRemedy("similar", "new", "They are new");
+
+export const decimalRemedy = (mark: "comma" | "point"): Phrase =>
+  flagRemedy("decimal", mark, `Decimal ${mark}`);
+
+export const newLocationRemedy = (name: string): Phrase =>
+  flagRemedy("newLocation", name, `Add the location ${name}`);
+
+/** Offers to read the file's location `name` as one of the market's, which the user picks. */
+export function askForSameLocation(name: string): Phrase {
+  const label = `Read ${name} as another location`;
+  const offered = { parameter: "sameLocation", value: `${name}=`, input: "location", label } as const;
+  return remedy("--same-location NAME=EXISTING", offered);
+}
+
+/**
+ * Lets the user pick a location for the rows that name none. The phrase completes a sentence such as "Say where you
+ * counted, …". The command line shows the location `example` as the flag's value.
+ */
+export function askForLocation(example: string): Phrase {
+  const label = "Choose the location";
+  const offered = { parameter: "location", value: "", input: "location", label } as const;
+  return remedy(`as in --location ${quoteForShell(example)}`, offered, "with ");
+}
+
+/**
+ * Offers one remedy for each of a workbook's sheets. The command line's sentence gets the words `onCommandLine`, such
+ * as `, as in --sheet "Items"`. The browser's sentence gets no words.
+ */
+export const chooseSheet = (onCommandLine: string, names: readonly string[]): Phrase => ({
+  ...byInterface(onCommandLine, ""),
+  remedies: names.map((value) => ({ parameter: "sheet", value, label: `Read the sheet ${value}` })),
+});
+
+/** Removes a phrase's words, so that a finding offers its remedies without naming them in the sentence. */
+export const unworded = (words: Phrase): Phrase => ({ ...words, message: "", text: "" });
+
+export const askForEncoding = unworded(
+  remedy("", { parameter: "encoding", value: "", input: "text", label: "Name the encoding" }),
+);
+
+/** Offers to remove all `sameLocation` parameters. Each of them reads a location of the file as one of the market. */
+export const forgetRenamings = unworded(
+  remedy("", { parameter: "sameLocation", label: "Import without renamed locations" }),
+);
+
+export const skipUnknown = remedy("--skip-unknown", {
+  parameter: "skipUnknown",
+  value: "true",
+  label: "Skip unknown items",
+});
+
+/** Offers to repeat the import without this parameter. */
+export const without = (parameter: "sheet" | "location" | "setStock"): Phrase => {
+  const what = parameter === "setStock" ? "replacing the stock" : `the chosen ${parameter}`;
+  return {
+    ...byInterface(flagOf(parameter), what),
+    remedies: [{ parameter, label: `Import without ${what}` }],
+  };
+};
+
+export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";

@@ -1,0 +1,155 @@
+/**
+ * Reads an imported table of order numbers and tracking texts, as a spreadsheet or a program for shipping labels saves
+ * it. A row such as `#17, DHL 0034` says that a parcel of order 17 is shipped. Each row is checked alone here. The
+ * next stage, `match`, compares the rows with the market's orders. A `Finding` is an error, a question or a warning.
+ *
+ * A *label* is a parcel's shipping label, which bears its tracking text. The column `line` means an *order line*: one
+ * item of an order, with its quantity.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import type { OrderNumber } from "../../../lib/units.ts";
+import { Finding, finding } from "../../findings/finding.ts";
+import { type Job, unanswered } from "../../findings/job.ts";
+import { WarningCollector } from "../../findings/warning-collector.ts";
+import { type ColumnAnswers, findNamedColumns } from "../../map/column-answers.ts";
+import { type ColumnTable, columnQuestion, describeColumns } from "../../map/column-question.ts";
+import { headingKey } from "../../map/heading-key.ts";
+import { findHeadings, type Headings, headingsQuestion } from "../../map/heading-search.ts";
+import { confirmDoubts, mapColumns, rivalDoubts } from "../../map/mapping.ts";
+import { dataRecords } from "../../read/data-records.ts";
+import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
+import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../../read/hidden-parts.ts";
+import type { TableRecord } from "../../read/table-records.ts";
+import { findStatusColumns, type ParcelField, parcelFields, parcelVocabulary } from "./parcel-columns.ts";
+import { type ParcelRow, readParcelRow } from "./parcel-row.ts";
+
+export const parcelRowsMax = 10_000;
+
+export interface ParcelFile {
+  /** The rows of the parcels that are shipped. */
+  readonly rows: readonly ParcelRow[];
+  /** All rows with a tracking text, including those of voided labels, keyed by order number. */
+  readonly allRowsByOrder: ReadonlyMap<OrderNumber, readonly ParcelRow[]>;
+  readonly problems: readonly Finding[];
+  readonly questions: readonly Finding[];
+  /** The number of the table's rows that are not in `rows`. */
+  readonly skipped: number;
+  /** The warnings about the whole file. `rowWarnings` has the warnings about single rows. */
+  readonly fileWarnings: readonly Finding[];
+  readonly rowWarnings: WarningCollector;
+  /** The reply's fields `sheet`, `encoding`, `columns` and `ignoredColumns`. */
+  readonly howRead: object;
+  /** Every column, with its first cells and what it is read as. */
+  readonly columnTable: ColumnTable;
+}
+
+const parcelTables = (job: Job, answers: ColumnAnswers<ParcelField>): TableKind<Headings> => ({
+  findHeader: (start, isSheet) => findHeadings(start, isSheet, parcelVocabulary, answers, job),
+  score: ({ isKnown, headings }) => {
+    const fields = headings.map((heading) => parcelVocabulary.meaningOf(heading)?.field);
+    return fields.includes("order") && fields.includes("tracking")
+      ? 3
+      : isKnown
+        ? 2
+        : Number(headings.length > 1);
+  },
+  // If several sheets tie, the first is read with a warning, and the user need not choose.
+  needsOneSheet: false,
+});
+
+const rowsBetweenYields = 256;
+
+/** Names the columns of one kind for the reply: `status`, `status 2` and so on. */
+const numberedField = (name: string, index: number): string => (index === 0 ? name : `${name} ${index + 1}`);
+
+/** Parses a CSV or Excel file, or returns the refusal or the questions that prevent it. */
+export async function readParcelFile(
+  file: Uint8Array,
+  job: Job,
+  answers: ColumnAnswers<ParcelField> = new Map(),
+  chosenEncoding?: string,
+): Promise<ParcelFile | Finding[]> {
+  const found = await findTable(file, parcelTables(job, answers), {
+    job,
+    ...(chosenEncoding && { encoding: chosenEncoding }),
+  });
+  if (found instanceof Finding) return [found];
+  const { encoding, header, sheet } = found;
+  const named = findNamedColumns(answers, header.headings, parcelFields);
+  if (named instanceof Finding) return [named.at(header.line)];
+  const headings = header.headings.map((heading, i) => (named.ignored.has(i) ? "" : heading));
+  const mapping = mapColumns({ ...header, headings }, parcelVocabulary, named);
+  const columns = new Map(Array.from(mapping.byField, ([field, [index = -1]]) => [field, index]));
+  const statuses = findStatusColumns(headings);
+  const doubts = await confirmDoubts(found, mapping, rivalDoubts(mapping));
+  const statusMeanings = new Map(statuses.map(({ columnIndex }) => [columnIndex, "status"]));
+  const columnTable = await describeColumns(found, parcelVocabulary, mapping, doubts, statusMeanings);
+  const unsettled = [columnQuestion(found, columnTable) ?? [], headingsQuestion(header, job, true)].flat();
+  if (unsettled.length > 0) return unsettled;
+  const records: TableRecord[] = [];
+  for await (const record of dataRecords(found)) {
+    if (records.length === parcelRowsMax)
+      return [
+        finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
+      ];
+    records.push(record);
+  }
+  // These columns have headings such as `SKU`, `Item`, `Product name` or `Item SKU`.
+  const itemColumns = headings.flatMap((heading, columnIndex) =>
+    /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? columnIndex : [],
+  );
+  const rowWarnings = new WarningCollector();
+  const problems: Finding[] = [];
+  const parsedRows: ParcelRow[] = [];
+  for (const [i, record] of records.entries()) {
+    if ((i + 1) % rowsBetweenYields === 0) await setImmediate();
+    const row = readParcelRow(record, { header, columns, statuses, itemColumns, rowWarnings });
+    if (row instanceof Finding) problems.push(row.at(record.line));
+    else if (row !== undefined) parsedRows.push(row);
+  }
+  // A program may list a label twice: when it was bought, and when it was voided. Both rows are then skipped.
+  const parcels = Map.groupBy(parsedRows, ({ order, tracking }) => `${order} ${tracking}`);
+  const rows = [...parcels.values()].filter((parcel) => !parcel.some(({ isStopped }) => isStopped)).flat();
+  // The columns that were read, keyed by the names under which the reply lists them.
+  const indexByField = new Map<string, number>([
+    ...columns,
+    ...statuses.map(({ columnIndex }, i) => [numberedField("status", i), columnIndex] as const),
+    // Item names and skus serve only to check a row's order line, so they count as read only beside a column `line`.
+    ...(columns.has("line") ? itemColumns : []).map((index, i) => [numberedField("item", i), index] as const),
+  ]);
+  const isIgnored = (columnIndex: number): boolean =>
+    header.headings[columnIndex] !== "" && ![...indexByField.values()].includes(columnIndex);
+  const fileWarnings = unreadSheetWarnings(found);
+  // A file that names items may mean partial parcels. Without `line` and `quantity`, each row ships its whole order.
+  const [firstItemColumn] = itemColumns;
+  const item = firstItemColumn === undefined ? undefined : headings[firstItemColumn];
+  if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
+    fileWarnings.push(
+      finding.unreadColumn`${{ item }} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
+    );
+  return {
+    rows,
+    problems,
+    rowWarnings,
+    skipped: records.length - rows.length,
+    allRowsByOrder: Map.groupBy(parsedRows, ({ order }) => order),
+    fileWarnings,
+    columnTable,
+    questions: unanswered(job, [
+      parsedRows.some(({ fileLine }) => sheet?.hiddenLines.has(fileLine))
+        ? hiddenRowsQuestion(found)
+        : undefined,
+      hiddenSheetQuestion(found),
+      hiddenColumnsQuestion(found, indexByField.values()),
+    ]),
+    howRead: {
+      sheet: sheet?.name,
+      encoding,
+      columns: Object.fromEntries(
+        Array.from(indexByField, ([field, i]) => [field, headings[i] || `${i + 1}`]),
+      ),
+      ignoredColumns: header.headings.filter((_, columnIndex) => isIgnored(columnIndex)),
+    },
+  };
+}

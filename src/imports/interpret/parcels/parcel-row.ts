@@ -1,0 +1,138 @@
+/**
+ * Parses one row of an imported table of parcels. A row such as `#17, DHL 0034` says that a parcel of order 17 is
+ * shipped. A *label* is a parcel's shipping label, which bears its tracking text.
+ *
+ * A row's `fileLine` is its line number in the file. The column `line` means an *order line*: one item of an order,
+ * with its quantity. A `Finding` is an error or a warning for the user.
+ */
+
+import { integerIn, quantity, text } from "../../../api/http/schemas/fields.ts";
+import { object, optional, readValue } from "../../../api/http/schemas/reader.ts";
+import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { cellText, formulaProblem } from "../../cells/cell-text.ts";
+import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
+import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
+import { saysNoPattern } from "../../cells/yes-no.ts";
+import { type Finding, finding, phrase } from "../../findings/finding.ts";
+import type { WarningCollector } from "../../findings/warning-collector.ts";
+import { recordProblem } from "../../read/data-records.ts";
+import type { HeadingRow } from "../../read/heading-row.ts";
+import type { TableRecord } from "../../read/table-records.ts";
+import { type ParcelField, readOrderNumber, type StatusColumn, voidWords } from "./parcel-columns.ts";
+
+export interface ParcelRow {
+  readonly fileLine: number;
+  readonly order: OrderNumber;
+  readonly tracking: string;
+  readonly location?: string;
+  /** The cell under `parts` in Bazaar's export for labels. It says from which locations the units are picked. */
+  readonly parts?: string;
+  /** `line` is the index of an order line. A row without this field covers all of the order's unshipped units. */
+  readonly lineAndQuantity?: { readonly line: number; readonly quantity: number };
+  /** The item names and skus in the row, for checking that `lineAndQuantity.line` is the intended line. */
+  readonly items?: readonly string[];
+  /** The quantity of a row that names no order line. It must agree with the order's unshipped units. */
+  readonly statedQuantity?: number;
+  /** Whether a status column says that the parcel is not shipped, as for a canceled label. */
+  readonly isStopped: boolean;
+}
+
+interface ParcelTable {
+  readonly header: HeadingRow;
+  readonly columns: ReadonlyMap<ParcelField, number>;
+  /** The columns that may say that a parcel is not shipped, for example because its label was voided. */
+  readonly statuses: readonly StatusColumn[];
+  /** The indexes of the columns with an item's name or sku. */
+  readonly itemColumns: readonly number[];
+  readonly rowWarnings: WarningCollector;
+}
+
+const rowTextsSchema = object("a row", { tracking: text, location: optional(text) });
+const rowUnitsSchema = object("a row", { line: integerIn(0, requestLimits.linesPerOrder - 1), quantity });
+
+/** Matches what people, programs and look-up formulas write if there is no label. */
+const noLabelPattern = new RegExp(
+  `${saysNoPattern.source}|^(?:[-–—?.\\s]+|n/?a|nan|null|none|undefined|tb[ad]|pending|ausstehend|open|offen|missing|not found|error|${voidWords})$`,
+  "i",
+);
+
+/** Matches a spreadsheet's error value, such as `#REF!` or `#WERT!`, also within other text, as in `DHL #N/A`. */
+const errorInTrackingPattern = /#N\/A|#\p{L}+[!?]/iu;
+
+/** Parses a row, or returns a finding. Returns `undefined` if the row has no tracking text. */
+export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRow | Finding | undefined {
+  const { line: fileLine, cells } = record;
+  const { header, columns, statuses, rowWarnings } = table;
+  const cell = (field: ParcelField): string => cellText(cells[columns.get(field) ?? -1] ?? "").trim();
+  const value = (field: ParcelField) => record.values?.[columns.get(field) ?? -1];
+  /** A workbook may show the number 17 as `ORD-0017`. */
+  const number = (field: ParcelField): string => unambiguousNumber(value(field)?.number ?? "") || cell(field);
+  const tracking = cell("tracking");
+  const malformed = recordProblem(record, header);
+  if (malformed !== undefined) return malformed;
+  if (tracking === "") return undefined;
+  if (noLabelPattern.test(tracking)) {
+    rowWarnings.add(
+      fileLine,
+      finding.skippedRow`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`,
+    );
+    return undefined;
+  }
+  const [formulaError] = [...columns.values(), ...statuses.map(({ columnIndex }) => columnIndex)].flatMap(
+    (columnIndex) => formulaProblem(header.headings[columnIndex] ?? "", cells[columnIndex] ?? "") ?? [],
+  );
+  if (formulaError !== undefined) return formulaError;
+  if (errorInTrackingPattern.test(tracking))
+    return finding.damagedValue`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
+  const order = readOrderNumber(number("order"));
+  if (order === undefined)
+    return finding.invalidValue`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
+  if (isCorruptedCode(tracking) || value("tracking")?.isDate)
+    return finding.damagedValue`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
+  const texts = readValue(rowTextsSchema, {
+    tracking,
+    ...(cell("location") && { location: cell("location") }),
+  });
+  // `readValue` returns an HTTP error, which has a `status`, if the value does not fit the schema.
+  if ("status" in texts) return finding.invalidValue`${texts.message}`;
+  const row = {
+    fileLine,
+    order: orderNumber(order),
+    ...texts.value,
+    isStopped: isStoppedByStatus(record, table),
+  };
+  if (row.isStopped) return row;
+  const coversWholeOrder = cell("line") === "" && cell("quantity") === "";
+  if (coversWholeOrder) return row;
+  const [orderLine, quantity] = [readInteger(number("line")), readInteger(number("quantity"))];
+  if (cell("line") === "" && quantity !== undefined) return { ...row, statedQuantity: quantity };
+  if (orderLine === undefined || quantity === undefined)
+    return finding.invalidValue`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;
+  const units = readValue(rowUnitsSchema, { line: orderLine, quantity });
+  const items = table.itemColumns.map((i) => cellText(cells[i] ?? "").trim()).filter((item) => item !== "");
+  return "status" in units
+    ? finding.invalidValue`${units.message}`
+    : { ...row, lineAndQuantity: units.value, parts: cell("parts"), items };
+}
+
+/** Returns whether a status cell stops the row's parcel. Adds a warning if one does, or if a status is unknown. */
+function isStoppedByStatus(
+  { line: fileLine, cells }: TableRecord,
+  { header, statuses, rowWarnings }: ParcelTable,
+): boolean {
+  // A column's pattern `stops` matches cells such as "voided", and `harmless` cells such as "shipped".
+  const rowStatuses = statuses.map((rule) => ({ ...rule, cell: cellText(cells[rule.columnIndex] ?? "") }));
+  const stoppingStatus = rowStatuses.find(({ stops, cell }) => stops.test(cell));
+  const reportedStatus =
+    stoppingStatus ?? rowStatuses.find(({ harmless, cell }) => cell !== "" && !harmless.test(cell));
+  if (reportedStatus === undefined) return false;
+  const cause = phrase`${{ heading: header.headings[reportedStatus.columnIndex] }} is ${{ cell: reportedStatus.cell }}`;
+  rowWarnings.add(
+    fileLine,
+    stoppingStatus
+      ? finding.skippedRow`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
+      : finding.unknownStatus`${cause}, which is not understood. Check that the parcel really leaves.`,
+  );
+  return stoppingStatus !== undefined;
+}

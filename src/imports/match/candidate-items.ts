@@ -1,0 +1,153 @@
+/**
+ * Fetches and indexes the existing items that a batch of rows may mean, so that matching needs no further queries.
+ *
+ * An item's *source* is what the market has stored about the row that added it: the exporting `system`, a digest for
+ * the product (`handle`), and a digest for the item's id or options (`variant`).
+ */
+
+import type { FoundSource, ItemSource } from "../../features/imports/sources.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { exceedsNameLength, foldName } from "../../market/values/names.ts";
+import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { sourceKey } from "../interpret/file-sources.ts";
+import type { MarketLookup } from "./market-lookup.ts";
+import { hasOptionsOf, productNameOf } from "./row-match.ts";
+
+type Items = readonly ItemRow[];
+
+export class CandidateItems {
+  readonly #sources: ReadonlyMap<number, ItemSource | undefined>;
+  readonly #byKey = new Map<number | string, ItemRow>();
+  readonly #byHandle: ReadonlyMap<string | undefined, Items>;
+  readonly #byVariantDigest: ReadonlyMap<string | undefined, Items>;
+  readonly #byProduct: ReadonlyMap<string, Items>;
+
+  constructor(items: Items, sources: readonly FoundSource[] = []) {
+    this.#sources = new Map(sources.map(({ item, source }) => [item, source]));
+    for (const item of items) {
+      const source = this.sourceOf(item);
+      this.#byKey.set(item.id, item).set(`name ${foldName(item.name)}`, item);
+      if (item.sku !== undefined) this.#byKey.set(`sku ${item.sku}`, item);
+      if (source !== undefined) this.#byKey.set(`source ${sourceKey(source)}`, item);
+    }
+    this.#byHandle = Map.groupBy(items, (item) => this.sourceOf(item)?.handle);
+    this.#byVariantDigest = Map.groupBy(items, (item) => this.sourceOf(item)?.variant);
+    this.#byProduct = Map.groupBy(items.filter(productNameOf), (item) => nameKey(productNameOf(item) ?? ""));
+  }
+
+  withId(id: number): ItemRow | undefined {
+    return this.#byKey.get(id);
+  }
+
+  /** The name is tried as written, and then normalized. */
+  withName(name = ""): ItemRow | undefined {
+    return this.#byKey.get(`name ${foldName(name)}`) ?? this.#byKey.get(`name ${nameKey(name)}`);
+  }
+
+  withSku(sku = ""): ItemRow | undefined {
+    return this.#byKey.get(`sku ${sku}`);
+  }
+
+  withSource(source: ItemSource): ItemRow | undefined {
+    return this.#byKey.get(`source ${sourceKey(source)}`);
+  }
+
+  withVariantDigest(digest: string): Items {
+    return this.#byVariantDigest.get(digest) ?? [];
+  }
+
+  withHandleOf(source: ItemSource): Items {
+    return this.#byHandle.get(source.handle) ?? [];
+  }
+
+  /** Returns those of the product's variants that were fetched. */
+  variantsOf(product = ""): Items {
+    return this.#byProduct.get(nameKey(product)) ?? [];
+  }
+
+  largestProductSize(): number {
+    return [...this.#byProduct.values()].reduce((size, { length }) => Math.max(size, length), 0);
+  }
+
+  /** With `system`, returns only a source from that shop platform. */
+  sourceOf(item: ItemRow, system?: string): ItemSource | undefined {
+    const source = this.#sources.get(item.id);
+    return system === undefined || source?.system === system ? source : undefined;
+  }
+}
+
+const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
+  [...new Set(values)].filter((value) => value !== undefined);
+
+const identityOf = (row: ItemFileRow) => row.shopExportIdentity ?? row.optionColumnsIdentity;
+
+/** Lists the names that an import may have given the row's item and product, such as `Mug (mug-2) - Large`. */
+const namesOf = (row: ItemFileRow): readonly { name?: string; product?: string }[] =>
+  [row, row.fallbackNames, identityOf(row)?.plainNames, identityOf(row)?.namesWithId].flatMap(
+    (one) => one ?? [],
+  );
+
+export async function lookUpCandidates(
+  rows: readonly ItemFileRow[],
+  market: MarketLookup,
+): Promise<CandidateItems> {
+  const rowsWithIdentity = rows.filter((row) => identityOf(row) ?? (row.product && !row.exported));
+  const sources = rowsWithIdentity.length > 0 ? await lookUpRelatives(rowsWithIdentity, market) : [];
+  const labels = rows
+    .flatMap((row) => row.labels?.map(({ text }) => text))
+    .filter((text) => text && !exceedsNameLength(text));
+  const names = rows.flatMap((row) => [
+    ...namesOf(row).map(({ name }) => name),
+    row.possibleFormerName,
+    row.optionColumnsIdentity?.nameWithoutOptions,
+  ]);
+  const skus = rows.flatMap((row) => [row.sku, row.productIdCell, ...scientificNotationCodes(row.sku ?? "")]);
+  const found = await market.items({
+    ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.map(({ item }) => item)]),
+    names: distinct([...labels, ...names]),
+    skus: distinct([...labels, ...skus]),
+  });
+  const siblings = await lookUpContradictedProducts(rows, found, market);
+  const items = [...new Map([...found, ...siblings].map((item) => [item.id, item])).values()];
+  const known = new Set(sources.map(({ item }) => item));
+  const ids = rowsWithIdentity.length > 0 ? items.map(({ id }) => id).filter((id) => !known.has(id)) : [];
+  const further = ids.length > 0 ? await market.sources({ ids, handles: [], products: [] }) : [];
+  return new CandidateItems(items, [...sources, ...further]);
+}
+
+/** Finds the items that have a row's id, and the items of the rows' products. */
+async function lookUpRelatives(rows: readonly ItemFileRow[], market: MarketLookup): Promise<FoundSource[]> {
+  const productsOf = (some: readonly ItemFileRow[]) =>
+    distinct(some.flatMap(namesOf).map((one) => one.product));
+  const variants = distinct(rows.map((row) => row.shopExportIdentity?.permanentId?.digest));
+  const products = productsOf(rows.filter((row) => !row.shopExportIdentity));
+  const found =
+    variants.length + products.length > 0 ? await market.sourcesWithAllVariants({ variants, products }) : [];
+  const handles = distinct([
+    ...rows.map((row) => identityOf(row)?.source.handle),
+    ...rows.flatMap((row) => row.shopExportIdentity?.alternativeSources.map(({ handle }) => handle)),
+    ...found.map(({ source }) => source?.handle),
+  ]);
+  // For a shop's export, a product's first variant is enough to show that its name is taken.
+  return [...found, ...(await market.sources({ ids: [], handles, products: productsOf(rows) }))];
+}
+
+/** A row with the sku `SHIRT-M` and the size `L` may mean the shirt in either size, so all sizes are fetched. */
+async function lookUpContradictedProducts(
+  rows: readonly ItemFileRow[],
+  found: Items,
+  market: MarketLookup,
+): Promise<Items> {
+  const itemsBySku = new Map(found.map((item) => [item.sku, item]));
+  const products = distinct(
+    rows.map((row) => {
+      const item = itemsBySku.get(row.sku ?? "");
+      return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
+    }),
+  );
+  if (products.length === 0) return [];
+  const variants = await market.sourcesWithAllVariants({ variants: [], products });
+  return await market.items({ ids: variants.map(({ item }) => item), names: [], skus: [] });
+}

@@ -1,0 +1,72 @@
+/**
+ * Asks once whether the rows that match no item are really new. A corrected name, such as `Steel kettle` for `Steel
+ * kettel`, looks like a new item, and would double the stock.
+ *
+ * A new row may be an item that is on sale and has no row, if neither has a sku. If only one of them has a sku, they
+ * must share a name or a product, as `Tee` and `Tee - S` do. Two skus are two items.
+ */
+
+import { isRetired } from "../../market/items/item-table.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { importLimits } from "../findings/limits.ts";
+import { newItemsRemedy } from "../findings/remedies.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import type { MarketLookup } from "./market-lookup.ts";
+import { productNameOf } from "./row-match.ts";
+
+const listedNamesMax = 10;
+
+type NewRow = Readonly<{ line: number; name: string; hasSku: boolean }>;
+
+export class NewItems {
+  readonly #withoutSku: NewRow[] = [];
+  /** One row for each name or product. A row without a sku is preferred. */
+  readonly #byFamily = new Map<string, NewRow>();
+
+  add({ line, name = "", sku, product, nameWithoutSku, optionColumnsIdentity }: ItemFileRow): void {
+    const row = { line, name, hasSku: sku !== undefined };
+    if (!row.hasSku && this.#withoutSku.length <= listedNamesMax) this.#withoutSku.push(row);
+    const key = nameKey(product ?? optionColumnsIdentity?.nameWithoutOptions ?? nameWithoutSku ?? name);
+    if (this.#byFamily.get(key)?.hasSku !== false) this.#byFamily.set(key, row);
+  }
+
+  /** Call it after the last row. `hasRow` says whether a row has matched the item with that id. */
+  async question(hasRow: (id: number) => boolean, market: MarketLookup): Promise<Finding | undefined> {
+    if (this.#byFamily.size === 0) return undefined;
+    const [rows, omitted] = [new Set<NewRow>(), [] as string[]];
+    for await (const page of omittedItems(hasRow, market)) {
+      for (const item of page.filter((one) => !isRetired(one))) {
+        const relative = this.#byFamily.get(nameKey(productNameOf(item) ?? item.name));
+        const possible = item.sku === undefined ? [...this.#withoutSku] : [];
+        if (relative && !(relative.hasSku && item.sku !== undefined)) possible.push(relative);
+        if (possible.length > 0) omitted.push(item.name);
+        for (const row of possible) rows.add(row);
+      }
+      if (omitted.length > listedNamesMax) break;
+    }
+    const added = [...rows].sort((a, b) => a.line - b.line);
+    if (added.length === 0) return undefined;
+    const list = (fact: string, names: readonly string[]) =>
+      phrase`${{ [fact]: names.slice(0, listedNamesMax) }}${names.length > listedNamesMax ? " and more" : ""}`;
+    const addedNames = added.map(({ name }) => name);
+    return finding.similarTitle`The file adds ${list("added", addedNames)}, and has no row for your ${list("omitted", omitted)}. No skus tell them apart. If all added items are new, say ${newItemsRemedy}. If one is an existing item, give its row the item's name and options, or give both the same sku.`.at(
+      added[0]?.line,
+    );
+  }
+}
+
+async function* omittedItems(
+  hasRow: (id: number) => boolean,
+  market: MarketLookup,
+): AsyncIterable<readonly ItemRow[]> {
+  for (let id = 1; ; ) {
+    const ids: number[] = [];
+    for (; ids.length < importLimits.rowsPerBatch; id++) if (!hasRow(id)) ids.push(id);
+    const page = await market.items({ ids, names: [], skus: [] });
+    yield page;
+    // Item ids have no gaps, so a page that is not full is the last one.
+    if (page.length < ids.length) return;
+  }
+}

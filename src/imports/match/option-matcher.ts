@@ -1,0 +1,153 @@
+/**
+ * Matches a row by its sku, or by its name and options, in a table with columns such as `Size`. The row's *family* is
+ * the items of its name whose options are known. Suppose that the market has the variant `Mug - Small`:
+ *
+ *   name  size   outcome
+ *   Mug   Small  matches `Mug - Small`
+ *   Mug   Large  adds the variant `Mug - Large`
+ *   Cap   Large  adds the item `Cap`. Only a product's variants have options, so the size is stored in its source.
+ */
+
+import type { ItemRow } from "../../market/tables/rows.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { finding } from "../findings/finding.ts";
+import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
+import type { OptionColumnsIdentity } from "../interpret/columns/row-identity.ts";
+import { sourceKey } from "../interpret/file-sources.ts";
+import { appendCodeToName } from "../interpret/item-names.ts";
+import { genericTableSystem, optionDigests, storedOptionDigests } from "../interpret/table-variant.ts";
+import type { CandidateItems } from "./candidate-items.ts";
+import { findBySku, skuTakenProblem } from "./key-match.ts";
+import {
+  hasOptionsOf,
+  hasOtherSku,
+  isCalled,
+  isSameName,
+  type MatchOutcome,
+  productNameOf,
+} from "./row-match.ts";
+import type { RowQuestions } from "./row-questions.ts";
+
+interface Family {
+  readonly items: ReadonlySet<ItemRow>;
+  /** Keyed by `valuesKey`, because a product may have thousands of variants. */
+  readonly byValues: ReadonlyMap<string, readonly { item: ItemRow; options: readonly Pair[] }[]>;
+}
+
+const valuesKey = (options: readonly Pair[]): string => String(options.map(({ value }) => value).sort());
+
+/** A column may have been renamed, as from `Color` to `Colour`. Such options are compared in their order. */
+function areSameOptions(ofRow: readonly Pair[], ofItem: readonly Pair[]): boolean {
+  const renamed = ofItem.filter((own) => !ofRow.some(({ name }) => name === own.name));
+  return ofRow.every(
+    ({ name, value }) => (ofItem.find((own) => own.name === name) ?? renamed.shift())?.value === value,
+  );
+}
+
+/** Matches the rows of one file. */
+export class OptionMatcher {
+  readonly #questions: RowQuestions;
+  readonly #families = new WeakMap<CandidateItems, Map<string, Family>>();
+  readonly #storedSources = new Set<string>();
+
+  constructor(questions: RowQuestions) {
+    this.#questions = questions;
+  }
+
+  match(given: ItemFileRow, identity: OptionColumnsIdentity, items: CandidateItems): MatchOutcome {
+    const { nameWithoutOptions: name, options, source } = identity;
+    if (identity.possibleProductRow) {
+      const labels = { skip: "Skip it: it describes the variants", item: "It is an item of its own" };
+      const answer = this.#questions.ask("product-row", given.line, labels, () => {
+        return finding.ambiguousItem`The row ${{ name }} has no options, and other rows have its variants. What is it?`;
+      });
+      if (answer !== "item") return answer ? "skipped" : "waits";
+    }
+    // A second product `Mug` is called `Mug (mug-2)`.
+    const hasId = items.variantsOf(identity.namesWithId.product).length > 0;
+    const names = hasId ? identity.namesWithId : identity.plainNames;
+    const family = this.#family(names.product, hasId ? [] : items.withHandleOf(source), items);
+    const digests = storedOptionDigests(source);
+    const withOptions = (family.byValues.get(valuesKey(digests)) ?? [])
+      .filter((member) => areSameOptions(digests, member.options))
+      .map(({ item }) => item);
+    const outsideFamily = (text: string | undefined) =>
+      [items.withName(text)].find((item) => item && !family.items.has(item));
+    // A name such as `Mug (M-2)` says that another row has this name and these options, so they identify no item.
+    const hasCode = !isSameName(given.name, name) && !isSameName(given.name, identity.plainNames.name);
+    const byName =
+      items.withName(given.fallbackNames?.name) ??
+      (hasCode
+        ? items.withName(given.name)
+        : (withOptions.find((one) => withOptions.length === 1 || isSameName(one.name, names.name)) ??
+          outsideFamily(names.name)));
+    const bySku = findBySku(given, items);
+    const fitsSku = (item: ItemRow): boolean =>
+      withOptions.includes(item) ||
+      (isCalled(item, name) && (!family.items.has(item) || hasOptionsOf(given, item)));
+    const namesOtherItem = byName ? byName !== bySku : options.length === 0 && family.items.size > 0;
+    if (bySku && namesOtherItem && !fitsSku(bySku)) return skuTakenProblem(bySku);
+    let item = bySku ?? byName;
+
+    const namesake = item || given.product || family.items.size > 0 ? undefined : outsideFamily(name);
+    if (namesake && !hasCode && !hasOtherSku(namesake, given)) {
+      const labels = { same: "It is that item", other: "It is another variant" };
+      const answer = this.#questions.ask("options", given.line, labels, () => {
+        return finding.ambiguousItem`The row has the options ${{ options: optionsLabel(options) }}, and those of the existing ${{ item: namesake.name }} are not known. Is the row about that item?`;
+      });
+      if (answer === undefined) return "waits";
+      if (answer === "same") item = namesake;
+    }
+
+    const withSource = (row: ItemFileRow): MatchOutcome => {
+      const stored = item && items.sourceOf(item);
+      const isFree = !items.withSource(source) && !this.#storedSources.has(sourceKey(source));
+      if (hasCode || !isFree || (stored && stored.system !== genericTableSystem)) return { row, item };
+      this.#storedSources.add(sourceKey(source));
+      return { row, item, source };
+    };
+    if (item !== undefined) {
+      const isMember = family.items.has(item);
+      // Unless the row names this item, it keeps the row's name, which the plan reports as differing.
+      const isNamed = isMember || item === byName || isCalled(item, name);
+      const { product, options: _options, ...plain } = { ...given, ...(isNamed && { name: item.name }) };
+      // An item `Mug (M-2)` was imported without its options, and does not become a variant now.
+      if (!isMember && isSameName(item.name, appendCodeToName(name, given.sku ?? "")))
+        return { row: plain, item };
+      if (!product) return isNamed && !productNameOf(item) ? withSource(plain) : { row: plain, item };
+      const own = isMember ? item.links?.product : undefined;
+      // A row that lists only some of the item's options must not remove the others.
+      const keptOptions =
+        own && own.options.length > options.length && hasOptionsOf(given, item) && own.options;
+      const links = { product: own?.name ?? (hasId ? names.product : product) ?? product };
+      return { row: { ...given, ...plain, ...links, ...(keptOptions && { options: keptOptions }) }, item };
+    }
+    if (given.product) return { row: hasId ? { ...given, ...names } : given, item };
+    const isNameTaken = items.withName(given.name) !== undefined;
+    if (options.length > 0 && withOptions.length === 0 && (family.items.size > 0 || isNameTaken))
+      return { row: { ...given, ...names, options }, item };
+    const standsBesideVariants =
+      family.items.size > 0 && options.length === 0 && !identity.possibleProductRow;
+    if (!given.sku && (isNameTaken || standsBesideVariants))
+      return finding.ambiguousItem`The market has ${{ item: name }} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
+    return withSource(isNameTaken ? { ...given, name: appendCodeToName(name, given.sku ?? "") } : given);
+  }
+
+  /** `plainItems` are the items without a product that earlier rows of this name have added. */
+  #family(product: string | undefined, plainItems: readonly ItemRow[], items: CandidateItems): Family {
+    const families = this.#families.get(items) ?? new Map<string, Family>();
+    this.#families.set(items, families);
+    const key = `${product} ${plainItems[0]?.id}`;
+    const known = families.get(key);
+    if (known !== undefined) return known;
+    const all = new Set([...items.variantsOf(product), ...plainItems]);
+    const members = Array.from(all, (item) => {
+      const own = item.links?.product?.options ?? [];
+      const source = own.length === 0 ? items.sourceOf(item, genericTableSystem) : undefined;
+      return { item, options: source ? storedOptionDigests(source) : optionDigests(own) };
+    });
+    const family = { items: all, byValues: Map.groupBy(members, ({ options }) => valuesKey(options)) };
+    families.set(key, family);
+    return family;
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Finds the market's item that a row means: by a shop's id, by sku, or by exact name and options. Nothing measures
+ * likeness. If the cells of one row name different items, the user is asked which of them decides.
+ */
+
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
+import { isReceiveOrCount, type Job } from "../findings/job.ts";
+import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
+import { buildOptionColumnsIdentity } from "../interpret/table-variant.ts";
+import type { CandidateItems } from "./candidate-items.ts";
+import { matchByKeys } from "./key-match.ts";
+import { OptionMatcher } from "./option-matcher.ts";
+import {
+  hasOptionsOf,
+  isCalled,
+  isSameName,
+  type MatchOutcome,
+  productNameOf,
+  type RowMatch,
+  statedOptionsOf,
+} from "./row-match.ts";
+import type { RowQuestions } from "./row-questions.ts";
+import { ShopMatcher } from "./shop-matcher.ts";
+
+/** Matches the rows of one file. */
+export class RowMatcher {
+  readonly shop: ShopMatcher;
+  readonly #byOptions: OptionMatcher;
+  readonly #questions: RowQuestions;
+  readonly #isShopExport: boolean;
+  readonly #job: Job;
+  readonly #market: string;
+  /** By item id, the options of the first row that has the item's sku, but not its options. */
+  readonly #foreignOptions = new Map<number, string>();
+
+  /** `market` is the id that marks this market's exports. */
+  constructor(file: ItemFile, job: Job, market: string, questions: RowQuestions) {
+    this.shop = new ShopMatcher(file, questions);
+    this.#byOptions = new OptionMatcher(questions);
+    this.#questions = questions;
+    this.#isShopExport = file.shop !== undefined;
+    this.#job = job;
+    this.#market = market;
+  }
+
+  match(row: ItemFileRow, items: CandidateItems): MatchOutcome {
+    const chosen =
+      this.#chooseVariant(row, items) ??
+      (isReceiveOrCount(this.#job) ? this.#chooseCell(row, items) : undefined);
+    if (chosen === "waits") return chosen;
+    if (chosen !== undefined) {
+      // Some of these cells describe another item, so none is written to this one.
+      const { name: _name, sku: _sku, product: _product, options: _options, exported: _id, ...values } = row;
+      return { row: values, item: chosen };
+    }
+    const match = this.#matchByIdentity(row, items);
+    if (match instanceof Finding || typeof match === "string") return match;
+    return spoiledSkuProblem(match, items) ?? match;
+  }
+
+  #matchByIdentity(row: ItemFileRow, items: CandidateItems): MatchOutcome {
+    const { name, product, options = [], shopExportIdentity, optionColumnsIdentity } = row;
+    if (shopExportIdentity) return this.shop.match(row, shopExportIdentity, items);
+    // A row under `product,options` that has no name of its own is known by these two cells.
+    const isNamedAfterProduct =
+      product && options.length > 0 && name === variantName(product, optionsLabel(options));
+    const identity =
+      isNamedAfterProduct && !row.exported && !this.#isShopExport
+        ? (optionColumnsIdentity ?? buildOptionColumnsIdentity(product, options, ""))
+        : optionColumnsIdentity;
+    return identity ? this.#byOptions.match(row, identity, items) : matchByKeys(row, items, this.#market);
+  }
+
+  /** Handles a row whose options contradict its sku, such as size L with the sku of size M. */
+  #chooseVariant(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
+    const options = optionsLabel(statedOptionsOf(row));
+    const item = items.withSku(row.sku);
+    if (options === "" || item === undefined || hasOptionsOf(row, item)) return undefined;
+    const [variant, second] = items.variantsOf(productNameOf(item)).filter((one) => hasOptionsOf(row, one));
+    // A supplier may write `Medium` for the market's `M`. That is in doubt only if another row of this sku disagrees.
+    const earlier = this.#foreignOptions.get(item.id) ?? options;
+    this.#foreignOptions.set(item.id, earlier);
+    if (variant === undefined && isSameName(earlier, options)) return undefined;
+    const labels = { sku: "The sku decides", ...(variant && !second && { options: "The options decide" }) };
+    const answer = this.#questions.ask<string>("variant", row.line, labels, () => {
+      const end = variant
+        ? phrase`mean ${{ otherItem: variant.name }}`
+        : phrase`differ from its earlier row's ${{ earlier }}`;
+      return finding.variantConflict`The sku ${{ sku: row.sku }} belongs to ${{ item: item.name }}, but the row's options ${{ options }} ${end}. Correct the file, or choose what decides.`;
+    });
+    if (answer === undefined) return "waits";
+    return answer === "sku" ? item : variant;
+  }
+
+  /**
+   * In a delivery or a count, every code, name and description (`labels`) may name the item. A cell that names none is
+   * ignored, because suppliers have their own, unless the row's sku and name both name none.
+   */
+  #chooseCell(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
+    const { sku, name, labels = [] } = row;
+    const isUnknown = statedOptionsOf(row).length === 0 && !items.withSku(sku) && !items.withName(name);
+    const named = new Map<string, ItemRow | undefined>();
+    if (isUnknown && labels[0]) named.set(labels[0].heading, undefined);
+    for (const { heading, text } of labels) {
+      const item = items.withSku(text) ?? items.withName(text);
+      const [first] = named.values();
+      // `SHIRT-M` and `Shirt` agree if `Shirt` is that sku's product, even if another item is called `Shirt`.
+      const agrees = first && first !== item && (isCalled(first, text) || isSameName(first.title, text));
+      if (item) named.set(heading, agrees ? first : item);
+    }
+    // A column such as `Item` may have skus as well as names.
+    if (new Set(named.values()).size < 2)
+      return isUnknown && sku === undefined && !row.shopExportIdentity ? items.withSku(name) : undefined;
+    const headings = [...named.keys()];
+    const choices = Object.fromEntries(headings.map((heading) => [heading, heading]));
+    const answer = this.#questions.ask("item", row.line, choices, () => {
+      const names = Array.from(named.values(), (item) => item?.name ?? "");
+      const cells = headings.map(
+        (heading, i) =>
+          `${names[i] ? quoteCellText(names[i]) : "an unknown one"} under ${quoteCellText(heading)}`,
+      );
+      const list = { ...phrase`${cells.join(", and ")}`, facts: { headings, items: names } };
+      return finding.itemConflict`The row names different items: ${list}. Correct the file, or choose the column that decides.`;
+    });
+    return answer === undefined ? "waits" : named.get(answer);
+  }
+}
+
+/** Refuses a row that matches no item, if an item has its code in another form. */
+function spoiledSkuProblem({ row, item }: RowMatch, items: CandidateItems): Finding | undefined {
+  if (item !== undefined) return undefined;
+  const [original] = scientificNotationCodes(row.sku ?? "").flatMap((code) => items.withSku(code) ?? []);
+  if (original !== undefined)
+    return finding.damagedValue`A spreadsheet may have turned the sku ${{ sku: original.sku }} of ${{ item: original.name }} into the number ${{ otherSku: row.sku }}. If so, format the column as text, and enter the codes again. Otherwise add the item by hand.`;
+  // Bazaar 0.3 stored the cell under `Product ID` as the sku. An item with a shop's source is from a later version.
+  const byId = items.withSku(row.productIdCell);
+  if (byId === undefined || items.sourceOf(byId, row.shopExportIdentity?.source.system ?? ""))
+    return undefined;
+  return finding.ambiguousItem`The row's product id is the sku of ${{ name: byId.name }}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
+}
