@@ -32,7 +32,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "cli",
   ],
   "src/recovery": ["plan", "sources", "carry-over", "survey", "report", "carry-out", "entrances"],
-  "src/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan", "submit"],
+  "src/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan"],
   "src/features": [
     "customers",
     "orders",

@@ -6,9 +6,7 @@
  * `exported.had(column, text)` tells whether the cell had that text then. The text `undefined` means an empty cell.
  */
 
-import { time } from "../../api/http/schemas/fields.ts";
-import { readValue } from "../../api/http/schemas/reader.ts";
-import { parseIsoTime } from "../../lib/iso-time.ts";
+import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
 import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../market/items/item-terms.ts";
 import { type TermName, termDeclarations, termNames } from "../../market/items/term-declarations.ts";
 import { newTextProblem, textProblem } from "../../market/values/names.ts";
@@ -40,9 +38,10 @@ function parseTermCell(
         : finding.invalidValue`${cell} is not a valid limit on units.`;
     }
     case "time": {
-      // `readValue` returns either `{ value }` or an HTTP error, which has a `status`.
-      const valueOrError = readValue(time, cell, "The time");
-      return "status" in valueOrError ? finding.invalidValue`${valueOrError.message}.` : valueOrError;
+      const value = parseIsoTime(cell);
+      return value === undefined
+        ? finding.invalidValue`The time ${isoTimeAdvice}; got ${{ cell }}.`
+        : { value };
     }
     case "text": {
       const text = comparableText(cell);

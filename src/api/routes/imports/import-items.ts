@@ -13,13 +13,6 @@ import { type AddedDelivery, nameTakenBy } from "../../../features/imports/deliv
 import { shortenText } from "../../../imports/cells/fitted-text.ts";
 import { finding } from "../../../imports/findings/finding.ts";
 import { without } from "../../../imports/findings/remedies.ts";
-import {
-  applyCommittedImport,
-  importRefusalProblem,
-  notImportedProblem,
-  submitImport,
-} from "../../../imports/submit/import-submission.ts";
-import { previewProblem } from "../../../imports/submit/preview-check.ts";
 import type { Position } from "../../../lib/units.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
@@ -35,8 +28,15 @@ import type { RouteContext } from "../../http/route-context.ts";
 import { fileRefusedHttpError, marketRefusalFinding } from "./finding-replies.ts";
 import { type ImportOptions, jobProblem } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
+import {
+  applyCommittedImport,
+  importRefusalProblem,
+  notImportedProblem,
+  submitImport,
+} from "./import-submission.ts";
 import { buildImportSummary } from "./import-summary.ts";
 import { type PlannedImport, planImport, readDelivery } from "./plan-import.ts";
+import { previewProblem } from "./preview-check.ts";
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
 

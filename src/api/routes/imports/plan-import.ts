@@ -19,7 +19,6 @@ import { isReceiveOrCount, type Job, unanswered } from "../../../imports/finding
 import type { ItemFile, ItemFileOptions } from "../../../imports/interpret/item-file.ts";
 import { openItemFile, optionColumnsQuestion } from "../../../imports/interpret/open-item-file.ts";
 import { ImportLocations, renamingAdvice } from "../../../imports/match/import-locations.ts";
-import { createMarketLookup } from "../../../imports/match/market-lookup.ts";
 import { CountTally } from "../../../imports/plan/count-tally.ts";
 import { DeliveryTally, foldDeliveryName } from "../../../imports/plan/delivery-tally.ts";
 import { ImportPlan, type PlanOptions } from "../../../imports/plan/import-plan.ts";
@@ -27,6 +26,7 @@ import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
 import type { RouteContext } from "../../http/route-context.ts";
+import { createMarketLookup } from "./create-market-lookup.ts";
 import { type ImportOptions, jobOf } from "./import-parameters.ts";
 
 export interface PlannedImport {

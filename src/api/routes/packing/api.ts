@@ -5,7 +5,6 @@
 
 import { parcelFields } from "../../../imports/interpret/parcels/parcel-columns.ts";
 import { parcelRowsMax } from "../../../imports/interpret/parcels/parcel-file.ts";
-import { notImportedProblem } from "../../../imports/submit/import-submission.ts";
 import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { type PackingOrder, packingOrder } from "../../../market/changes/packing-order.ts";
@@ -40,6 +39,7 @@ import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas
 import { fileRefusedError, fileWarningSchema, findingFields } from "../imports/finding-replies.ts";
 import { columnParameter, importOptions, questionParameters } from "../imports/import-parameters.ts";
 import { ImportSlot } from "../imports/import-slot.ts";
+import { notImportedProblem } from "../imports/import-submission.ts";
 import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "../imports/reading-schemas.ts";
 import { orderOptionalFields, orderPathParameter, soldSkuField } from "../orders/fields/schemas.ts";
 import { readUnpaidMark } from "../orders/reading/read-unpaid.ts";

@@ -21,7 +21,6 @@ import { findMisnumberedRow } from "../../../imports/match/parcels/misnumbered-r
 import { isPickListCurrent, type ListedParts } from "../../../imports/match/parcels/pick-list.ts";
 import type { ImportedParcel } from "../../../imports/plan/parcel-command.ts";
 import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../../imports/plan/parcel-plan.ts";
-import { submitWithRequestId } from "../../../imports/submit/import-submission.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -29,6 +28,7 @@ import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { TableReads, TableUnavailable, workToShow } from "../../http/exports/table-reads.ts";
 import { actorForCommands, type Call } from "../../http/route.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
+import { submitWithRequestId } from "../imports/import-submission.ts";
 import { StockPicker } from "../orders/shipping/unshipped-orders.ts";
 
 /** The HTTP request that uploads the spreadsheet. The second type argument lists its query parameters. */

@@ -6,9 +6,8 @@
  * with its quantity. A `Finding` is an error or a warning for the user.
  */
 
-import { integerIn, quantity, text } from "../../../api/http/schemas/fields.ts";
-import { object, optional, readValue } from "../../../api/http/schemas/reader.ts";
 import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
+import { textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { cellText, formulaProblem } from "../../cells/cell-text.ts";
 import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
@@ -47,9 +46,6 @@ interface ParcelTable {
   readonly itemColumns: readonly number[];
   readonly rowWarnings: WarningCollector;
 }
-
-const rowTextsSchema = object("a row", { tracking: text, location: optional(text) });
-const rowUnitsSchema = object("a row", { line: integerIn(0, requestLimits.linesPerOrder - 1), quantity });
 
 /** Matches what people, programs and look-up formulas write if there is no label. */
 const noLabelPattern = new RegExp(
@@ -90,16 +86,16 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
     return finding.invalidValue`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
   if (isCorruptedCode(tracking) || value("tracking")?.isDate)
     return finding.damagedValue`A spreadsheet has turned the tracking text into the number or date ${{ tracking }}. Format the column as text, and paste it again.`;
-  const texts = readValue(rowTextsSchema, {
-    tracking,
-    ...(cell("location") && { location: cell("location") }),
-  });
-  // `readValue` returns an HTTP error, which has a `status`, if the value does not fit the schema.
-  if ("status" in texts) return finding.invalidValue`${texts.message}`;
+  const location = cell("location").normalize("NFC");
+  const texts = { tracking: tracking.normalize("NFC"), ...(location && { location }) };
+  for (const [field, text] of Object.entries(texts)) {
+    const problem = textProblem(text);
+    if (problem !== undefined) return finding.invalidValue`${field} ${problem}`;
+  }
   const row = {
     fileLine,
     order: orderNumber(order),
-    ...texts.value,
+    ...texts,
     isStopped: isStoppedByStatus(record, table),
   };
   if (row.isStopped) return row;
@@ -109,11 +105,13 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
   if (cell("line") === "" && quantity !== undefined) return { ...row, statedQuantity: quantity };
   if (orderLine === undefined || quantity === undefined)
     return finding.invalidValue`To ship a part of an order, give both line and quantity as integers. To ship all of it, leave both out.`;
-  const units = readValue(rowUnitsSchema, { line: orderLine, quantity });
+  const { linesPerOrder, quantityMax } = requestLimits;
+  if (orderLine < 0 || orderLine >= linesPerOrder)
+    return finding.invalidValue`line must be an integer from 0 to ${linesPerOrder - 1}; got ${orderLine}`;
+  if (quantity < 1 || quantity > quantityMax)
+    return finding.invalidValue`quantity must be an integer from 1 to ${quantityMax.toLocaleString("en-US")}; got ${quantity}`;
   const items = table.itemColumns.map((i) => cellText(cells[i] ?? "").trim()).filter((item) => item !== "");
-  return "status" in units
-    ? finding.invalidValue`${units.message}`
-    : { ...row, lineAndQuantity: units.value, parts: cell("parts"), items };
+  return { ...row, lineAndQuantity: { line: orderLine, quantity }, parts: cell("parts"), items };
 }
 
 /** Returns whether a status cell stops the row's parcel. Adds a warning if one does, or if a status is unknown. */

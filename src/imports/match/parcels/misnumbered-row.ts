@@ -4,8 +4,7 @@
  * has an item's name or sku, and that belongs to another line.
  */
 
-import type { TableReads } from "../../../api/http/exports/table-reads.ts";
-import type { OrderRow } from "../../../market/tables/rows.ts";
+import type { ItemRow, OrderRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
@@ -14,7 +13,7 @@ import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
  * Returns a finding if a row gives one line's number and another line's item: `line` says 1, but the sku is on line 0.
  */
 export async function findMisnumberedRow(
-  reads: TableReads,
+  reads: { itemsWithIds(ids: ReadonlySet<number>): Promise<ReadonlyMap<number, ItemRow>> },
   { lines }: OrderRow,
   rows: readonly ParcelRow[],
 ): Promise<Finding | undefined> {

@@ -8,18 +8,18 @@
  */
 
 import { randomFillSync } from "node:crypto";
-import { noLeader, type Problem, problem, stillStartingProblem } from "../../api/http/request/problem.ts";
-import type { ChangeContext } from "../../api/http/writes/change-context.ts";
-import { refusalToProblem } from "../../api/http/writes/change-result.ts";
-import { sessionRequestId } from "../../api/http/writes/idempotency-keys.ts";
-import { submitCommand } from "../../api/http/writes/submit-command.ts";
-import type { Command, Refusal, Reply } from "../../app/schema.ts";
-import type { StockDelivery } from "../../features/imports/deliveries.ts";
-import type { Hash128 } from "../../lib/hash128.ts";
-import type { Position } from "../../lib/units.ts";
-import type { Actor } from "../../market/changes/actor.ts";
-import type { RequestId } from "../../market/values/request-id.ts";
-import { importLimits } from "../findings/limits.ts";
+import type { Command, Refusal, Reply } from "../../../app/schema.ts";
+import type { StockDelivery } from "../../../features/imports/deliveries.ts";
+import { importLimits } from "../../../imports/findings/limits.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { RequestId } from "../../../market/values/request-id.ts";
+import { noLeader, type Problem, problem, stillStartingProblem } from "../../http/request/problem.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
+import { refusalToProblem } from "../../http/writes/change-result.ts";
+import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";
+import { submitCommand } from "../../http/writes/submit-command.ts";
 
 export const notImportedProblem = problem(
   "unavailable",

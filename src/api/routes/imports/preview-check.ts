@@ -1,8 +1,8 @@
 /** Refuses an import that names a preview, but would now make other changes than that preview showed. */
 
-import { type Finding, finding, phrase } from "../findings/finding.ts";
-import { importLimits } from "../findings/limits.ts";
-import type { ChangePreview } from "../plan/listed-change.ts";
+import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
+import { importLimits } from "../../../imports/findings/limits.ts";
+import type { ChangePreview } from "../../../imports/plan/listed-change.ts";
 
 /** The finding's facts have the new preview, under the names that the reply to a dry run uses. */
 export function previewProblem(preview: ChangePreview, named: string | undefined): Finding | undefined {
