@@ -3,8 +3,10 @@
  * that in `books`.
  */
 import type { Dice } from "../intent/table-spellings.ts";
-import { type Attempt, attemptWith } from "./drawn-file.ts";
-import type { Books, Item, Shop } from "./drawn-market.ts";
+import { Author } from "./author.ts";
+import { overHttp } from "./callers.ts";
+import { type Attempt, attemptWith, drawFile } from "./drawn-file.ts";
+import { type Books, download, type Item, type Order, type Shop } from "./drawn-market.ts";
 
 type Mishap = (shop: Shop, dice: Dice, books: Books) => Promise<Attempt>;
 
@@ -26,6 +28,21 @@ async function addItem(
   return item;
 }
 
+/** A colleague changes an item between the preview and the import, which must then change nothing. */
+const withColleague =
+  (job: "edit" | "count"): Mishap =>
+  async (shop, dice, books) => {
+    const [item, amount] = [books.items[0] as Item, dice.between(2_000, 2_900)];
+    const meanwhile = async (): Promise<void> => {
+      await shop.ok(
+        `PATCH /stocks/${item.name}`,
+        job === "edit" ? { priceMinor: 2 * amount } : { delta: 50 },
+      );
+      Object.assign(item, job === "edit" ? { priceMinor: 2 * amount } : { onHand: item.onHand + 50 });
+    };
+    return { ...drawFile(dice, job, books, new Set()), meant: books, meanwhile };
+  };
+
 export const mishaps: Readonly<Record<string, Mishap>> = {
   "a supplier's invoice is imported as an edit": async (_shop, dice, books) => {
     const rows = books.items.map(({ sku }) => {
@@ -39,6 +56,41 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     const rows = books.items.map(({ sku }) => [sku, `${dice.between(300, 400)}`, "in stock"]);
     const headings = ["sku", dice.pick(["fiyat", "MRP", "Reorder level"]), "note"];
     return { ...attemptWith(dice, "count", [headings, ...rows], books), isWrong: true };
+  },
+  "an unknown column says that a row means another item of the same name": async (shop, dice, books) => {
+    const { name } = await addItem(shop, books, "Mint tea");
+    const table = [
+      ["name", dice.pick(["Flavour", "Sorte", "Blend"]), "price"],
+      [name, "cocoa", formatPrice(dice.between(100, 800))],
+    ];
+    return { ...attemptWith(dice, "edit", table, books), isWrong: true };
+  },
+  "a file corrects the name of an item that has no sku": async (shop, dice, books) => {
+    await addItem(shop, books, "Steel kettel");
+    const table = [
+      ["name", "price", "quantity"],
+      [`${dice.pick(["Steel kettle", "Water boiler"])} ${books.tag}`, "9", "9"],
+    ];
+    return { ...attemptWith(dice, "edit", table, books), isWrong: true };
+  },
+  "two items with their own skus have the same name and size": async (_shop, dice, books) => {
+    const added = ["Blouse S", "Blouse S", "Coat S", "Coat M"].map((words, i) => {
+      const [product, size = ""] = words.split(" ");
+      const values = { priceMinor: dice.between(900, 4_000), onHand: dice.between(1, 9) };
+      return {
+        product: `${product} ${books.tag}`,
+        item: { name: "", sku: `N${books.tag}-${i}`, size, ...values },
+      };
+    });
+    const rows = added.map(({ product, item }) => [
+      product,
+      item.sku,
+      item.size,
+      formatPrice(item.priceMinor),
+      `${item.onHand}`,
+    ]);
+    const meant = { ...books, items: [...books.items, ...added.map(({ item }) => item)] };
+    return attemptWith(dice, "edit", [["name", "sku", "size", "price", "quantity"], ...rows], meant);
   },
   "a file is saved in a regional code page": async (_shop, dice, books) => {
     const [words, saved, encoding] = dice.pick([
@@ -60,6 +112,25 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
       bytes: Buffer.from(shown, "latin1"),
       shown,
     };
+  },
+  "a colleague changes a price after the preview": withColleague("edit"),
+  "a colleague adds units after the preview of a count": withColleague("count"),
+  "a delivery note is received again under another name": async (shop, dice, books) => {
+    const first = drawFile(dice, "receive", books, new Set());
+    await new Author(overHttp(shop), first).send(false);
+    Object.assign(books, first.meant);
+    return { ...first, delivery: first.delivery.replace(" ", "-"), isWrong: true };
+  },
+  "a parcel leaves between a count and its import": async (shop, dice, books) => {
+    const order = books.orders[0] as Order;
+    const item = books.items.find(({ sku }) => sku === order.sku) as Item;
+    const [headings = [], ...rows] = await download(shop, "/stocks?format=csv&countSheet=true");
+    const row = rows.find((cells) => cells.includes(item.sku)) ?? [];
+    row[headings.indexOf("counted")] = `${item.onHand}`;
+    await shop.ok(`POST /orders/${order.number}/fulfillments`, { tracking: "DHL 1" });
+    order.parcels = ["DHL 1"];
+    item.onHand -= order.quantity;
+    return attemptWith(dice, "count", [headings, row], books, ["answer=moved=skip"]);
   },
   // This one comes last, because it leaves the market with a second location.
   "a count names no location for an item that lies only at north": async (shop, dice, books) => {
