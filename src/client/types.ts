@@ -404,7 +404,7 @@ export interface ImportOptions {
   readonly job?: "edit";
   /** Has no effect: a doubt about the file is always a problem with `choices`. */
   readonly ask?: boolean;
-  /** For each problem that has `choices`, the `answer` of one of them, such as `quantity=Ship Qty`. */
+  /** For each problem that has `choices`, the `answer` of one of them, such as `hidden=skip`. */
   readonly answers?: readonly string[];
   /** If set, the file's quantities replace the stock of existing items. */
   readonly setStock?: boolean;
@@ -413,10 +413,7 @@ export interface ImportOptions {
    * stock. A second import under the same name adds nothing.
    */
   readonly delivery?: string;
-  /**
-   * What to do with a row whose title is almost the same as an existing item's, as after a corrected typo
-   * (docs/reference/imports.md). The default is `ask`, which refuses the file.
-   */
+  /** `new` answers the question whether items without a sku are new. The other values do not answer it. */
   readonly similar?: "ask" | "same" | "new";
   /** The decimal separator, if it cannot be detected from the file. */
   readonly decimal?: "comma" | "point";
@@ -442,7 +439,7 @@ export interface ImportOptions {
 }
 
 /** How a tracking table is imported. */
-export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns" | "encoding">;
+export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns" | "encoding" | "sheet">;
 
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;

@@ -5,9 +5,6 @@ import { data, json, type Subcommand } from "../../lib/command-line/subcommand.t
 
 export const similarRowModes = ["ask", "same", "new"] as const;
 
-/** What an import does with a new row that resembles an existing item, and may be that item with a corrected title. */
-export type SimilarRowMode = (typeof similarRowModes)[number];
-
 /** The flags of all three subcommands. */
 export const fileFlags = {
   "dry-run": toggle("only show what would change, and every problem with its line"),
@@ -21,7 +18,7 @@ export const fileFlags = {
     "NAME",
     "the stock location for rows that name none; by default the location called `default`",
   ),
-  "new-location": texts("NAME", "confirm that this location is new, not renamed; may be repeated"),
+  "new-location": texts("NAME", "add this location of the file to the market; may be repeated"),
   "same-location": texts("NAME=EXISTING", "read the file's location NAME as EXISTING; may be repeated"),
   sheet: text("NAME", "the sheet with the items, if the workbook has several candidates"),
   decimal: choice(["comma", "point"], "the decimal separator, if it cannot be detected from the file"),
@@ -45,7 +42,7 @@ export const importSubcommands = {
       ...fileFlags,
       similar: choice(
         similarRowModes,
-        "if a row's title resembles an existing item's: `ask` first, update the `same` item, or add a `new` one (default: ask)",
+        "`new` confirms that the file's items without a sku are new, and not yours under corrected names; the other values leave that question open",
       ),
       "set-stock": toggle("also replace the stock of existing items"),
       delivery: text("NAME", "the same as `receive --delivery NAME`"),

@@ -69,7 +69,6 @@ export const itemTableKind = (request: HeaderRequest): TableKind<TableHeader> =>
     const known = mapping.byField.size + perLocationColumns.length;
     return shop ? 3 : Math.min(2, known || Number(headings.length > 1));
   },
-  needsOneSheet: true,
   internalHeading: "as exported",
 });
 

@@ -33,8 +33,6 @@ export interface TableKind<Header> {
    * known column, 1 for a single one, 2 for an ordinary table, and 3 for a shop platform's export.
    */
   score(header: Header): number;
-  /** Whether the user must choose between equally likely sheets. Otherwise the first is read, with a warning. */
-  readonly needsOneSheet: boolean;
   /** The heading of a column that is not meant for people. It is read even if hidden columns are skipped. */
   readonly internalHeading?: string;
 }
@@ -138,10 +136,10 @@ async function findSheet<Header extends HeadingRow>(
     return finding.whichSheet`${subjectAndVerb} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
   }
   const { sheet, table } = best[0];
-  if (best.length > 1 && bestScore > 0 && kind.needsOneSheet) {
+  if (best.length > 1 && bestScore > 0) {
     const names = best.map((one) => one.sheet.name);
     const commandLineExample = `, as in --sheet ${JSON.stringify(sheet.name)}`;
-    return finding.whichSheet`Several sheets may have the items: ${{ sheets: names }}. Choose one${chooseSheet(commandLineExample, names)}.`;
+    return finding.whichSheet`Several sheets may have the table: ${{ sheets: names }}. Choose one${chooseSheet(commandLineExample, names)}.`;
   }
   if (table instanceof Finding) return table;
   const isChosen = options.sheet !== undefined;

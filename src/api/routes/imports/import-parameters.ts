@@ -110,7 +110,7 @@ export const importOptions = {
     "Has no effect. Bazaar always refuses a stock count that would leave an item with more units than you counted.",
     queryBoolean,
   ),
-  sheet: parameter("The sheet to read, if a workbook has several that look like lists of items.", anyText),
+  sheet: parameter("The sheet to read, if a workbook has several that may have the table.", anyText),
   note: parameter("Your reason for the change. The change feed shows this note.", text),
   encoding: parameter(
     "The file's encoding, such as `windows-1250`, if it is not UTF-8 and has no byte order mark.",

@@ -112,7 +112,7 @@ const importReply = namedSchema(
         array(reply({ line: integer, order: integer, problem: string }, findingFields)),
       ),
       warnings: describe(
-        "Warnings about contents of the imported file that Bazaar skipped or may have misread.",
+        "Warnings about contents of the imported file that Bazaar skipped.",
         array(fileWarningSchema),
       ),
       ...tableReadingFields,
@@ -237,6 +237,7 @@ export const api = featureApi({
         ),
         column: columnParameter(parcelFields, "tracking", "Consignment Number"),
         encoding: importOptions.encoding,
+        sheet: importOptions.sheet,
         ...questionParameters,
       },
       unreadBody: tableBody("order,tracking\n0,DHL 0034\n"),

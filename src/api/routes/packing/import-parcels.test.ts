@@ -114,18 +114,17 @@ test("a table that names items, but no lines or quantities, warns that whole ord
   assert.match(warnings[0].warning, /"SKU" was not read, so each parcel has all/);
 });
 
-test("of a workbook, the first sheet with parcels is read, and a warning names the others", async (t) => {
-  const { send, parcels } = await shopWithOrders(t);
+test("of a workbook with several sheets of parcels, only the chosen one is read", async (t) => {
+  const { send, error, parcels } = await shopWithOrders(t);
   const day = (order: string): string =>
     sheetXml([
       ["order", "tracking"],
       [order, "A1", "a note"],
     ]);
-  assert.partialDeepStrictEqual(await send(buildWorkbook({ Mon: day("0"), Tue: day("1") })), {
-    sheet: "Mon",
-    warnings: [{ warning: 'These sheets were not read: "Tue".' }],
-  });
-  assert.deepEqual(await parcels(), ["A1", "", "", ""]);
+  const file = buildWorkbook({ Mon: day("0"), Tue: day("1") });
+  assert.match(await error(file), /Several sheets .*"Mon", "Tue"/);
+  assert.equal((await send(file, "?sheet=Tue")).sheet, "Tue");
+  assert.deepEqual(await parcels(), ["", "A1", "", ""]);
 });
 
 test("a parcel that was recorded without a tracking text gets it, if there is no doubt which parcel is meant", async (t) => {

@@ -47,7 +47,7 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
   const { context, http, query } = call;
   const reads = await TableReads.open(context);
   const job: Job = { kind: "track", answers: query.answer ?? new Map() };
-  const file = await readParcelFile(bytes, job, query.column, query.encoding);
+  const file = await readParcelFile(bytes, job, query.column, query);
   if (Array.isArray(file)) return respondProblem(http, fileRefusedHttpError(file));
   const { rows, rowWarnings } = file;
   const marketLocations = await reads.locations();

@@ -40,6 +40,7 @@ export type ImportCall = Call<
     readonly answer?: Answers;
     readonly column?: ColumnAnswers<ParcelField>;
     readonly encoding?: string;
+    readonly sheet?: string;
   }
 >;
 

@@ -54,8 +54,6 @@ const parcelTables = (job: Job, answers: ColumnAnswers<ParcelField>): TableKind<
         ? 2
         : Number(headings.length > 1);
   },
-  // If several sheets tie, the first is read with a warning, and the user need not choose.
-  needsOneSheet: false,
 });
 
 const rowsBetweenYields = 256;
@@ -68,12 +66,9 @@ export async function readParcelFile(
   file: Uint8Array,
   job: Job,
   answers: ColumnAnswers<ParcelField> = new Map(),
-  chosenEncoding?: string,
+  chosen: { readonly encoding?: string; readonly sheet?: string } = {},
 ): Promise<ParcelFile | Finding[]> {
-  const found = await findTable(file, parcelTables(job, answers), {
-    job,
-    ...(chosenEncoding && { encoding: chosenEncoding }),
-  });
+  const found = await findTable(file, parcelTables(job, answers), { ...chosen, job });
   if (found instanceof Finding) return [found];
   const { encoding, header, sheet } = found;
   const named = findNamedColumns(answers, header.headings, parcelFields);
