@@ -72,7 +72,7 @@ test("a count sheet from `export` comes back, and a dry run lists each value bef
     writeTestFile("pots.csv", "name,sku,price,quantity\nWok,P-1,1,20\nPan,P-2,1,4\n"),
   );
   const sheet = await runSubcommand("export", "count-sheet");
-  const filled = sheet.replace("P-1,Wok,default,", "$&19").replace("P-2,Pan,default,", "$&1");
+  const filled = sheet.replace("P-1,Wok,default,20,", "$&19").replace("P-2,Pan,default,4,", "$&1");
   assert.match(
     await runSubcommand("count", writeTestFile("sheet.csv", filled), "--dry-run"),
     /^line \d+: changed Pan: onHand at default 4 -> 1\nline \d+: changed Wok: onHand at default 20 -> 19\n0 added, 2 changed/,
@@ -289,7 +289,9 @@ test("the guide's examples of `import`, `receive` and `count` print what the gui
       sharedMarket().file(name),
       ...words,
     );
-    assert.equal(stdout + stderr, shown, line);
+    // A preview's id depends on the items' ids.
+    const withoutId = (text = ""): string => text.replace(/--preview [\da-f]{16}/, "--preview");
+    assert.equal(withoutId(stdout + stderr), withoutId(shown), line);
     codes.push(code);
   }
   assert.deepEqual(codes, [0, 0, 0, 1, 0, 0]);
