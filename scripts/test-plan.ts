@@ -36,7 +36,7 @@ const longUnitTests = [
   /^src\/storage\/archive\/(maintenance\/verification|storage-faults)\./,
   /^src\/storage\/archive\/(objects\/s3-objects|reading\/clock-errors|timelines\/timelines)\./,
   /^src\/storage\/state-copy\/copy-state\./,
-  /^src\/api\/routes\/imports\/(import-job|renamed-locations|row-identity)\./,
+  /^src\/api\/routes\/imports\/(import-job|reading|renamed-locations|row-identity)\./,
   /^src\/api\/routes\/(packing\/(import-parcels|long-work|pick-list)|webhooks\/(delivery|receiver))\./,
   /^src\/(processes\/frontend\/exports\/spool|ui\/office\/previews)\./,
   /^(bench|test\/advice)\//,

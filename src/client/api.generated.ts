@@ -744,10 +744,10 @@ export interface components {
             }[];
             /** @description The values of existing items that change, the largest relative change first. The list has at most 1000 values. */
             readonly preview: readonly components["schemas"]["ChangedValue"][];
-            /** @description The number of all values that change, also beyond those in `preview`. */
+            /** @description The number of changed values, also beyond those in `preview`. */
             readonly previewCount: number;
             readonly warningCount: number;
-            /** @description Warnings about data that the import skips or shortens, and about possible mistakes, such as new items without stock. The list has at most 100 warnings. */
+            /** @description Warnings about data that the import skips or shortens, and about effects that you may not expect. The list has at most 100 warnings. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             /** @description The file's format: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for Bazaar's own export, or `table` for any other file. */
             readonly format: string;
@@ -763,18 +763,18 @@ export interface components {
             /** @description If the file is a workbook: the name of the sheet that Bazaar read. */
             readonly sheet?: string;
             readonly columnTable?: components["schemas"]["ColumnTable"];
-            /** @description Present if the file was imported as a delivery of goods, whose units are added to the stock. */
+            /** @description Present if the file was imported as a delivery. */
             readonly delivery?: {
-                /** @description Your name for this delivery of goods, as you first sent it in the parameter `delivery`. */
+                /** @description The delivery's name, as you first sent it in the parameter `delivery`. */
                 readonly name: string;
-                /** @description The number of units that the delivery adds to the stock. If you import a delivery again, this is the number that the first import added. */
+                /** @description The units that the delivery adds, or that its first import has added. */
                 readonly units: number;
-                /** @description The units in skipped rows, such as rows of unknown items. Importing the same delivery again does not add them. Put those rows in a file of their own, and import it with a new name in the parameter `delivery`. */
+                /** @description The units in skipped rows, such as rows of unknown items. To add them, import only those rows under a new name. */
                 readonly skippedUnits: number;
-                /** @description If you import the same delivery again, Bazaar adds no stock, and this field shows the time of the first import. */
+                /** @description For a repeated delivery, which adds nothing, the time of its first import. */
                 readonly alreadyAddedAt?: string;
             };
-            /** @description How many rows of unknown items were skipped because you sent `skipUnknown`. */
+            /** @description The number of rows that `skipUnknown` has skipped. */
             readonly unknownCount?: number;
             /** @description The first 10000 rows that were skipped because they name an unknown item. */
             readonly unknownItems?: readonly {
@@ -782,7 +782,7 @@ export interface components {
                 readonly name?: string;
                 readonly sku?: string;
             }[];
-            /** @description Locations in the file that may be existing ones under another name. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others. */
+            /** @description Locations in the file that the market does not have. Import the file again, with `newLocation=NAME` for each one that is a different place, and `sameLocation=NAME=EXISTING` for the others. */
             readonly doubtfulLocations?: readonly string[];
         };
         readonly StockMovement: {
@@ -1369,7 +1369,7 @@ export interface components {
                 /** @description The changes to the request that may settle the finding. */
                 readonly remedies?: readonly components["schemas"]["Remedy"][];
             }[];
-            /** @description Warnings about contents of the imported file that Bazaar skipped or may have misread. */
+            /** @description Warnings about contents of the imported file that Bazaar skipped. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
             readonly encoding: string;
             /** @description The columns that were read. Each key is Bazaar's name for a column, and its value is that column's heading in your file. */
@@ -1962,13 +1962,13 @@ export interface components {
             readonly line?: number;
             /** @description The file's headings, if another choice of columns may fix the problem. */
             readonly headings?: readonly string[];
-            /** @description The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`. */
+            /** @description The possible answers, if Bazaar asks how to read the file. */
             readonly choices?: readonly {
-                /** @description To pick this choice, import the file again with this value in the query parameter `answer`. */
+                /** @description To pick this choice, send this value in the query parameter `answer`. */
                 readonly answer: string;
                 /** @description A description of the choice, to show to a person. */
                 readonly label: string;
-                /** @description The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column. */
+                /** @description The total number of units that Bazaar would then read from the file. */
                 readonly units?: number;
             }[];
             /** @description What was found. docs/reference/findings.md lists the codes. */

@@ -439,7 +439,10 @@ export interface ImportOptions {
 }
 
 /** How a tracking table is imported. */
-export type ParcelImportOptions = Pick<ImportOptions, "dryRun" | "ask" | "answers" | "columns" | "encoding" | "sheet">;
+export type ParcelImportOptions = Pick<
+  ImportOptions,
+  "dryRun" | "ask" | "answers" | "columns" | "encoding" | "sheet"
+>;
 
 /** How a delivery note or a count sheet is read. */
 export type StockFileOptions = Omit<ImportOptions, "job" | "setStock" | "delivery" | "similar">;

@@ -61,7 +61,7 @@ export const stockCases: Cases = {
   "file-refused on stocks": {
     async steps(a) {
       const skip = await a.refused(
-        /--skip-unknown is the parameter (\w+=true)/,
+        /By HTTP, .*with (skipUnknown=true)/,
         `name,quantity\n${a.name},10\nUnknown,1\n`,
       );
       assert.equal((await a.ok(`${a.route}?${skip}`, a.body)).unknownCount, 1);

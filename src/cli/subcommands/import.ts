@@ -1,7 +1,4 @@
-/**
- * `import FILE`: adds and updates items of the running market from a file. Either all rows are imported, or none.
- * `receive` and `count` send their files and print their results in the same way.
- */
+/** `import FILE` adds and updates items. `receive` and `count` send their files and print their results alike. */
 
 import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
@@ -64,10 +61,7 @@ function formatColumns(table: ColumnTable | undefined): readonly string[] {
   ];
 }
 
-/**
- * Lists the findings, and says how many of the `total` the reply has left out. A finding's text already names the flags
- * that fix it, except for `--answer`. A question's answers are listed below it.
- */
+/** Lists the findings with their answers, and says how many of the `total` the reply has left out. */
 function formatFindings(findings: readonly Finding[], total: number, prefix = ""): string[] {
   const lines = findings.flatMap((finding) => [
     `${prefix}${finding.line === undefined ? "" : `line ${finding.line}: `}${finding.problem ?? finding.warning}`,
@@ -82,12 +76,8 @@ const formatValue = (field: string, value: unknown): unknown =>
     ? new Date(value).toISOString()
     : (value ?? "none");
 
-/**
- * Lists each changed value of an existing item, and then the new items. The reply's lists may be cut short:
- * - `preview` has one entry for each changed value, with its old and new state. `previewCount` counts all such values.
- * - `changes` has one entry for each item, with only the new values. `added` and `changed` count all such items.
- */
-function formatChanges({ preview, previewCount, changes, added }: Imported): readonly string[] {
+/** Lists each changed value of an existing item, and then the new items. */
+function formatChanges({ preview, previewCount, changes, added }: Imported): string[] {
   const valueLines = preview.map(({ line, name, field, location, before, after }) => {
     const [from, to] = [before, after].map((value) => formatValue(field, value));
     return `line ${line}: changed ${name}: ${field}${location === undefined ? "" : ` at ${location}`} ${from} -> ${to}`;
@@ -118,10 +108,9 @@ function formatDelivery(
 }
 
 function formatResult(result: Imported, dryRun: boolean): string {
-  const { added, changed, unchanged, keptStocks, ignoredColumns } = result;
-  const { warnings, warningCount, columns } = result;
+  const { added, changed, unchanged, keptStocks, ignoredColumns, warnings, warningCount, columns } = result;
   const { format, sheet, skipped, addedLocations, unknownItems = [] } = result;
-  const shown = dryRun ? [...formatChanges(result)] : [];
+  const shown = dryRun ? formatChanges(result) : [];
   // Each skipped unknown item is given the shape of a warning, so that `formatFindings` can list it.
   const unknown = unknownItems.map(({ line, name, sku }) => ({ line, warning: JSON.stringify(sku ?? name) }));
   shown.push(
@@ -158,13 +147,11 @@ function formatResult(result: Imported, dryRun: boolean): string {
 function fileFailure(
   code: ExitCode,
   verdict: string,
-  problems: readonly Finding[],
-  total: number,
-): CommandFailure {
-  const advice = problems.some((problem) => answersOf(problem).length > 0)
-    ? " Repeat the command, and add one --answer for each question."
-    : "";
-  return new CommandFailure(code, verdict + advice, formatFindings(problems, total));
+  { problems = [], problemCount = 0 }: Partial<Imported>,
+) {
+  const isAsked = problems.some((problem) => answersOf(problem).length > 0);
+  const advice = isAsked ? " Repeat the command, and add one --answer for each question." : "";
+  return new CommandFailure(code, verdict + advice, formatFindings(problems, problemCount));
 }
 
 /** Sends the file to the market, and prints the result. `extraParameters` say what the file is for. */
@@ -193,21 +180,17 @@ export async function importFile(
   // `requestAsOperator` replaces `RESOURCE` with the market's name for its items, such as `stocks`.
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, { method: "POST", body });
   if (!response.ok) {
-    const reply = (await response
-      .clone()
-      .json()
-      .catch(() => ({}))) as { error?: Partial<Imported> };
-    const { problems = [], problemCount = 0 } = reply.error ?? {};
-    if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
-    throw fileFailure(exitCodes.failure, "Nothing was imported.", problems, problemCount);
+    const copy = response.clone();
+    const { error } = (await copy.json().catch(() => ({}))) as { error?: Partial<Imported> };
+    if (error?.problems?.length) throw fileFailure(exitCodes.failure, "Nothing was imported.", error);
+    throw new CommandFailure(exitCodes.failure, await errorMessageOf(response));
   }
   const { data: result } = (await response.json()) as { data: Imported };
   process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : formatResult(result, flags["dry-run"]));
   // Only a dry run gets a successful reply that has problems. Finding problems is the purpose of a dry run, so they
   // give the exit code `verification` instead of `failure`.
-  const { problems, problemCount } = result;
-  if (problemCount === 0) return exitCodes.ok;
-  throw fileFailure(exitCodes.verification, "The file cannot be imported.", problems, problemCount);
+  if (result.problemCount === 0) return exitCodes.ok;
+  throw fileFailure(exitCodes.verification, "The file cannot be imported.", result);
 }
 
 export async function run(

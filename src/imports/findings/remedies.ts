@@ -27,13 +27,13 @@ const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
   remedy(`${flagOf(parameter)} ${quoteForShell(value)}`, { parameter, value, label });
 
 /** Converts a parameter's name to its flag: `newLocation` becomes `--new-location`. */
-export const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
+const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
 /**
  * Returns the command for a job, in backticks as a message quotes it. A *job* says what the file is for: `jobLabels`
  * lists the jobs that a remedy can offer.
  */
-export const commandOf = (job: string): string => `\`bazaar ${job === "edit" ? "import" : job}\``;
+const commandOf = (job: string): string => `\`bazaar ${job === "edit" ? "import" : job}\``;
 
 const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" } as const;
 export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>

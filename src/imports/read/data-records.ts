@@ -1,28 +1,22 @@
-/**
- * Iterates over the data records (rows of cells) of an imported table, which are those below its heading row. The
- * iteration is asynchronous, so that a large file does not block the server.
- */
+/** Iterates over the rows below a table's heading row, with pauses, so that a large file does not block the server. */
 
 import { setImmediate } from "node:timers/promises";
 import { type Finding, finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { FoundTable } from "./found-table.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
-import { parseBlankRunOrRecord, readRecords, type TableRecord } from "./table-records.ts";
+import { readRecords, type TableRecord } from "./table-records.ts";
 import { decodeText } from "./text-encoding.ts";
 import { readSheetCell } from "./xlsx/sheet-cell.ts";
 
-/**
- * The reader yields to the event loop after this many characters. It counts characters and not rows, because rows may
- * be empty or huge.
- */
+/** The pauses are measured in characters, because rows may be empty or huge. */
 const charactersBetweenYields = 8 * 1024;
 
 /** Yields the records with trimmed cells. Skips blank rows, repeated headings and `omittedLines`. */
 export async function* dataRecords({ bytes, encoding, header }: FoundTable): AsyncIterable<TableRecord> {
   const { separator, line, headings, omittedLines } = header;
   let characters = 0;
-  for (const record of readRecords(decodeText(bytes, encoding), separator, parseBlankRunOrRecord)) {
+  for (const record of readRecords(decodeText(bytes, encoding), separator)) {
     for (const cell of record.cells) characters += cell.length + 1;
     if (characters >= charactersBetweenYields) {
       characters = 0;
@@ -42,13 +36,8 @@ export function trimCell(cell: string): string {
   return trimmed === '=""' ? "" : trimmed;
 }
 
-/**
- * Whether a row is blank. A Markdown code fence counts as blank, because tables copied from chats and documents come in
- * code blocks.
- */
-function isBlank(cells: readonly string[]): boolean {
-  return cells.every((cell) => cell === "" || cell === "```");
-}
+/** Tables that are copied from chats and documents come between Markdown's code fences. */
+const isBlank = (cells: readonly string[]): boolean => cells.every((cell) => cell === "" || cell === "```");
 
 /** Returns a finding for the user if the record does not end, or has more cells than headings. */
 export function recordProblem(

@@ -1,8 +1,4 @@
-/**
- * The first step of an import: finds the table in an uploaded file, which is either the whole text file or one sheet
- * of a workbook. A sheet is converted to CSV, so later steps read both alike. If no table is found, the result is a
- * `Finding` that tells the user why.
- */
+/** Finds the table in a text file, or in one sheet of a workbook. A sheet becomes CSV, so that both are read alike. */
 
 import { setImmediate } from "node:timers/promises";
 import { Finding, finding } from "../findings/finding.ts";
@@ -16,11 +12,10 @@ import { quoteCsvCell, withoutValues } from "./xlsx/sheet-cell.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 import type { SheetText } from "./xlsx/workbook-sheets.ts";
 
-/** The text encoding and sheet that the user has chosen. */
+/** What the user has chosen. */
 export interface TableOptions {
   readonly encoding?: string;
   readonly sheet?: string;
-  /** Only its `answers` are used here: whether to skip hidden sheets, columns and rows. */
   readonly job: Job;
 }
 
@@ -46,12 +41,6 @@ export interface FoundTable<Header = HeadingRow> {
   /** The sheet that was read, if the file is a workbook. `others` are the unread sheets that have any content. */
   readonly sheet?: SheetText & { readonly others: readonly SheetText[] };
 }
-
-/** Marks the hidden rows as omitted, so that `dataRecords` skips them. */
-export const withoutHiddenRows = <Header extends HeadingRow>(
-  table: FoundTable<Header>,
-): FoundTable<Header> =>
-  table.sheet ? { ...table, header: { ...table.header, omittedLines: table.sheet.hiddenLines } } : table;
 
 export function unreadSheetWarnings({ sheet }: FoundTable): Finding[] {
   const sheets = sheet?.others.map(({ name }) => name) ?? [];
@@ -130,10 +119,7 @@ async function findSheet<Header extends HeadingRow>(
   // `tables` is empty only if the user has chosen a name that none of the `sheets` has.
   if (best[0] === undefined) {
     const names = sheets.map(({ name }) => name);
-    // The first wording is for the command line.
-    const subjectAndVerb = byInterface("--sheet names", "The chosen name fits");
-    // `chooseSheet` attaches a remedy for each sheet. Its first argument, an example for the message, is empty here.
-    return finding.whichSheet`${subjectAndVerb} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
+    return finding.whichSheet`${byInterface("--sheet names", "The chosen name fits")} no sheet that has content. Choose one of ${{ sheets: names }}.${chooseSheet("", names)}`;
   }
   const { sheet, table } = best[0];
   if (best.length > 1 && bestScore > 0) {
@@ -145,13 +131,11 @@ async function findSheet<Header extends HeadingRow>(
   const isChosen = options.sheet !== undefined;
   const others = isChosen ? [] : sheets.filter((other) => other !== sheet);
   // A hidden sheet that the user has chosen by name does not count as hidden.
-  const fullTable = { ...table, sheet: { ...sheet, others, isHidden: sheet.isHidden && !isChosen } };
-  return skipsHiddenRows ? withoutHiddenRows(fullTable) : fullTable;
+  const header = skipsHiddenRows ? { ...table.header, omittedLines: sheet.hiddenLines } : table.header;
+  return { ...table, header, sheet: { ...sheet, others, isHidden: sheet.isHidden && !isChosen } };
 }
 
-/**
- * Returns the sheet's text with the cells of its hidden columns emptied, so that the other columns keep their indexes.
- */
+/** Empties the cells of the hidden columns, so that the other columns keep their indexes. */
 async function withoutHiddenColumns(
   { bytes, hiddenColumns }: SheetText,
   keptHeading?: string,

@@ -21,17 +21,7 @@ export interface TableRecord {
   readonly isTooLong?: true;
 }
 
-const [quote, tab, lineFeed, carriageReturn, space] = [0x22, 0x09, 0x0a, 0x0d, 0x20];
-
-/** Returns the offset at which the unquoted cell that begins at `start` ends. */
-function endOfCell(text: string, start: number, separator: number): number {
-  let end = start;
-  for (; end < text.length; end++) {
-    const code = text.charCodeAt(end);
-    if (code === separator || code === lineFeed || code === carriageReturn) break;
-  }
-  return end;
-}
+const [quote, lineFeed, carriageReturn, space] = [0x22, 0x0a, 0x0d, 0x20];
 
 interface ParsedRecord {
   readonly cells: string[];
@@ -71,9 +61,12 @@ function parseRecord(
       }
       lines += cell.match(/\r\n|\r|\n/g)?.length ?? 0;
     }
-    const end = endOfCell(text, at, separator);
-    cells.push(cell + text.slice(at, end));
-    at = end;
+    const unquotedStart = at;
+    for (; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code === separator || code === lineFeed || code === carriageReturn) break;
+    }
+    cells.push(cell + text.slice(unquotedStart, at));
     if (text.charCodeAt(at) === separator) continue;
     if (at === text.length) return isLast ? { cells, end: at, lines } : undefined;
     if (text.charCodeAt(at) === lineFeed) return { cells, end: at + 1, lines };
@@ -83,45 +76,15 @@ function parseRecord(
   }
 }
 
-/**
- * Like `parseRecord`, but skips quickly over consecutive blank rows, such as `,,,` or `"",""`. It returns them as one
- * record with one cell of spaces. That cell is as long as the skipped text, because `dataRecords` counts characters to
- * decide when to yield to the event loop.
- */
-export const parseBlankRunOrRecord: typeof parseRecord = (text, start, separator, isLast) => {
-  let [at, end, lines] = [start, start, 0];
-  // The last character is left out, because the meaning of a carriage return or a quote depends on the next one.
-  for (; at < text.length - 1; at++) {
-    const code = text.charCodeAt(at);
-    if (code === lineFeed || (code === carriageReturn && text.charCodeAt(at + 1) !== lineFeed)) {
-      end = at + 1;
-      lines++;
-    } else if (code === quote) {
-      const beginsCell = at === end || text.charCodeAt(at - 1) === separator;
-      let close = at + 1;
-      while (text.charCodeAt(close) === space) close++;
-      if (!beginsCell || text.charCodeAt(close) !== quote) break;
-      at = close;
-    } else if (code !== separator && code !== space && code !== tab && text.charAt(at).trim() !== "") break;
-  }
-  if (lines > 0) return { cells: [" ".repeat(end - start)], end, lines };
-  const foundContent = at < text.length - 1;
-  return foundContent || isLast ? parseRecord(text, start, separator, isLast) : undefined;
-};
-
-/** Yields the records of CSV text that arrives in chunks. By default, an empty line is a record with one empty cell. */
-export function* readRecords(
-  chunks: Iterable<string>,
-  separator: string,
-  parse = parseRecord,
-): Generator<TableRecord, void> {
+/** Yields the records of CSV text that arrives in chunks. An empty line is a record with one empty cell. */
+export function* readRecords(chunks: Iterable<string>, separator: string): Generator<TableRecord, void> {
   const separatorCode = separator.charCodeAt(0);
   let text = "";
   let line = 1;
   let start = 0;
   const takeRecords = function* (isLast: boolean): Generator<TableRecord, void> {
     while (start < text.length) {
-      const parsed = parse(text, start, separatorCode, isLast);
+      const parsed = parseRecord(text, start, separatorCode, isLast);
       if (parsed === undefined) return;
       yield { line, cells: parsed.cells };
       line += parsed.lines;

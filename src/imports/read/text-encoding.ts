@@ -92,9 +92,10 @@ function* decodeChunks(bytes: Uint8Array, encoding: string): Generator<string, v
 /**
  * Unicode normalization takes time that is quadratic in the length of a run of combining marks, so longer runs are
  * cut. No text of an item is that long. U+FF9E and U+FF9F are letters that normalize to combining marks.
+ * Invisible characters do not end a run, because they are removed from names.
  */
 const combiningMarksMax = 128;
-const combiningRunPattern = /[\p{M}\uff9e\uff9f]{8,}/gu;
+const combiningRunPattern = /[\p{M}\p{Cf}\uff9e\uff9f]{8,}/gu;
 
 /** Yields a file's text in chunks, without its byte order mark. Invalid byte sequences become U+FFFD. */
 export function* decodeText(bytes: Uint8Array, encoding: string): Generator<string, void> {

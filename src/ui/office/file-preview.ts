@@ -1,7 +1,4 @@
-/**
- * The hook behind the back office's import screens. It uploads a file as a dry run to get a preview, and does so again
- * whenever the user changes a parameter or answers a question.
- */
+/** Uploads a file as a dry run for the import screens, and again whenever the user changes a parameter or an answer. */
 import { useRef, useState } from "preact/hooks";
 import {
   type ColumnTable,
@@ -24,31 +21,19 @@ interface DryRunResult<Plan> {
 export interface FilePreview<Plan> {
   /** The query parameters that the user has set, and the market's questions with the user's answers. */
   readonly inputs: ImportInputs;
-  /**
-   * The state of the dry run. Its data is `undefined` if the dry run was skipped, because a required parameter is
-   * missing or because the inputs changed before the upload began.
-   */
+  /** Its data is `undefined` if a required parameter is missing, or the inputs changed before the upload began. */
   readonly loaded: LoadState<DryRunResult<Plan> | undefined>;
   changeInputs(update: (inputs: ImportInputs) => ImportInputs): void;
-  /**
-   * Sets a query parameter, or removes it if `value` is absent. A value of `column` replaces only an earlier value for
-   * the same field or heading, so `column=sku=Code` and `column=price=Cost` can coexist.
-   */
+  /** Sets a query parameter, or removes it. A `column` replaces only an earlier one of the same field or heading. */
   set(parameter: string, value?: string): void;
   /** Imports what the preview shows. If the market refuses, for example after a colleague's change, it is renewed. */
   importForReal(): Promise<Plan>;
 }
 
-/**
- * Resolves when the latest upload has ended, even if it failed. Each upload waits for the previous one, even for that
- * of another file, because the market processes one file at a time.
- */
+/** Each upload waits for the previous one, because the market processes one file at a time. */
 let latestUpload: Promise<unknown> = Promise.resolve();
 
-/**
- * `path` is the import route, and ends with `?` or `&`. If `requiredParameter` is given, no preview is requested until
- * the user has set that parameter.
- */
+/** `path` is the import route, and ends with `?` or `&`. No preview is requested until `requiredParameter` is set. */
 export function useFilePreview<
   Plan extends {
     readonly problems: readonly Finding[];

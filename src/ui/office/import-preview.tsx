@@ -1,7 +1,4 @@
-/**
- * Shows the *plan* of an import, which is the reply to a dry run: what the file would add and change, and its problems
- * and warnings. Those may offer *remedies*, which change the request's query parameters through `controls`.
- */
+/** Shows the *plan* of an import, which is the reply to a dry run: its changes, problems and warnings. */
 import type { JSX } from "preact";
 import { termKindOf } from "../../market/items/term-declarations.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
@@ -72,9 +69,7 @@ export function deliveryText(
   return `The delivery “${name}” ${effect}${skippedUnits > 0 ? advice : ""}`;
 }
 
-/**
- * Shows the plan and the "Import" button. `lacksLocation` is set until the user has said where the file's units lie.
- */
+/** Shows the plan and its button. `lacksLocation` is set until the user has said where the file's units lie. */
 export function PlanSection(props: {
   plan: ImportPlan;
   lacksLocation: boolean;
@@ -92,8 +87,7 @@ export function PlanSection(props: {
     return quantities.length > 0 ? formatInteger(sum(quantities)) : "";
   };
   const newItems = plan.changes.filter(({ kind }) => kind === "added");
-  // `doubtfulLocations` are locations of the file that may be existing ones under another name.
-  const canImport = problemCount === 0 && added + changed > 0 && !lacksLocation && !plan.doubtfulLocations;
+  const canImport = problemCount === 0 && added + changed > 0 && !lacksLocation;
   return (
     <Section
       title="Preview"
@@ -124,7 +118,6 @@ export function PlanSection(props: {
       )}
       {plan.delivery && problemCount === 0 && <p>{deliveryText(plan.delivery, "will add")}</p>}
       {lacksLocation && <p role="alert">Choose above at which location the file's units lie.</p>}
-      {plan.doubtfulLocations && <p role="alert">Say below what each location is.</p>}
       {keptStocks > 0 && (
         <p>
           The quantities of {plural(keptStocks, "row")} are ignored, because their items exist. To change

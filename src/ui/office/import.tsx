@@ -1,10 +1,6 @@
 /**
- * The back office's screen for importing a file. The user first chooses the *job*: to edit items, receive a delivery or
- * count the stock. The screen then shows the *plan*, which is the reply to a dry run of the import. It repeats the dry
- * run whenever an option or an answer changes.
- *
- * A *finding* is a problem, a warning or a question about the file. A finding may offer *remedies*: changes to the
- * request's query parameters. The components that show remedies apply them through `controls`.
+ * The back office's screen for importing a file. The user chooses the *job*, and then sees the file's columns and the
+ * *plan*, which is the reply to a dry run. The dry run is repeated whenever an option or an answer changes.
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
@@ -25,34 +21,17 @@ const fileHints: Readonly<Record<ImportJob, string>> = {
   count: "A count sheet. Its units replace the stock of the items that it lists, and nothing else changes.",
 };
 const quantityLabels = { edit: "Units in stock", receive: "Units delivered", count: "Units counted" };
-const encodings = [
-  "windows-1252",
-  "windows-1250",
-  "windows-1254",
-  "windows-1251",
-  "iso-8859-15",
-  "macintosh",
-  "shift_jis",
-  "gbk",
-  "utf-16le",
-  "utf-16be",
-];
 
-/**
- * The options for one chosen file, with a menu for each column that says how it is read, and below them the plan.
- */
+/** The options for one chosen file, with a menu for each column that says how it is read, and below them the plan. */
 function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJob): void }): JSX.Element {
   const { job, file, chooseJob } = props;
   const { done, go } = useOffice();
   // No dry run of a delivery starts until the user has named the delivery.
   const requiredParameter = job === "receive" ? "delivery" : undefined;
-  // `upload.set(parameter, value)` sets a query parameter and repeats the dry run. Without a value, it removes the
-  // parameter. `upload.inputs.parameters` lists the parameters that are set, as pairs of name and value.
   const upload = useFilePreview<ImportPlan>(`items/import?job=${job}&`, file, requiredParameter);
   const { data: locations } = useApiGet<readonly Api["Location"][]>("locations");
   const [typedName, setTypedName] = useState("");
-  const { parameters } = upload.inputs;
-  const parameterValues = Object.fromEntries(parameters);
+  const parameterValues = Object.fromEntries(upload.inputs.parameters);
   const plan = upload.loaded.data?.plan;
   const controls: Controls = {
     // A remedy may switch to another job. The job is the state of `ImportScreen`, and not a parameter of `upload`.
@@ -63,18 +42,15 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
   };
   const carryOut = async (): Promise<void> => {
     const { added, changed, delivery: received } = await upload.importForReal();
-    done(
-      received
-        ? deliveryText(received, "added")
-        : `${plural(added, "item")} added, ${formatInteger(changed)} changed.`,
-    );
+    const totals = `${plural(added, "item")} added, ${formatInteger(changed)} changed.`;
+    done(received ? deliveryText(received, "added") : totals);
     go("/items");
   };
   // Builds a menu for one query parameter. Each option is a value and its label. The value "" removes the parameter.
   const parameterMenu = (
     label: string,
     parameter: string,
-    options: Parameters<typeof Select>[0]["options"],
+    options: readonly (readonly [string, string])[],
   ) => (
     <Select
       label={label}
@@ -83,7 +59,15 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
       choose={(value) => upload.set(parameter, value || undefined)}
     />
   );
-  const asOptions = (texts: readonly string[]) => texts.map((text) => [text, text] as const);
+  const parameterField = (label: string, parameter: string) => (
+    <label key={parameter + parameterValues[parameter]}>
+      {label}
+      <input
+        defaultValue={parameterValues[parameter] ?? ""}
+        onChange={(event) => upload.set(parameter, event.currentTarget.value || undefined)}
+      />
+    </label>
+  );
   // The user must choose a location if the file changes stock and names none. Bazaar's own export needs no choice.
   const lacksLocation = ({ format, added, columns }: ImportPlan): boolean =>
     locations?.length !== 1 &&
@@ -99,7 +83,6 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
     setTypedName(name);
     upload.set("delivery", name.trim() || undefined);
   };
-  // The format "table" means that the file was not recognized as an export of Bazaar or of a shop platform.
   const format = plan?.format ?? "table";
   return (
     <div class="stack">
@@ -123,25 +106,15 @@ function FileImport(props: { job: ImportJob; file: File; chooseJob(job: ImportJo
             locations.length > 1 &&
             parameterMenu("Units without a location lie at", "location", [
               ["", "Choose …"],
-              ...asOptions(locations.map(({ name }) => name)),
+              ...locations.map(({ name }) => [name, name] as const),
             ])}
           {parameterMenu("Numbers", "decimal", [
             ["", "recognize them"],
             ["point", "1,234.50"],
             ["comma", "1.234,50"],
           ])}
-          {file.name.endsWith(".xlsx") ? (
-            <label>
-              Sheet
-              <input
-                key={parameterValues.sheet}
-                defaultValue={parameterValues.sheet ?? ""}
-                onChange={(event) => upload.set("sheet", event.currentTarget.value || undefined)}
-              />
-            </label>
-          ) : (
-            parameterMenu("Encoding", "encoding", [["", "UTF-8"], ...asOptions(encodings)])
-          )}
+          {file.name.endsWith(".xlsx") && parameterField("Sheet", "sheet")}
+          {parameterValues.encoding && parameterField("Encoding", "encoding")}
         </div>
       </Section>
       {job === "receive" && !parameterValues.delivery ? (

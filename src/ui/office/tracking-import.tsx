@@ -12,24 +12,6 @@ import { DataTable } from "./pieces.tsx";
 
 type TrackingImportSummary = Api["ImportedParcels"];
 
-/**
- * Shows the totals of a preview (`dryRun`) or an import. `shipped` counts the new parcels. `tracked` counts the parcels
- * that were recorded before, and now get their tracking text. `unchanged` counts those that need no change.
- */
-function TrackingImportReport(summary: TrackingImportSummary): JSX.Element {
-  const { dryRun, shipped, tracked, unchanged, problems, skipped, sheet } = summary;
-  return (
-    <>
-      <p>
-        {plural(shipped, "parcel")} {dryRun ? "to fulfill" : "fulfilled"},{" "}
-        {tracked > 0 && `${tracked} fulfilled before and given tracking, `}
-        {unchanged} recorded before, {problems.length} refused, {plural(skipped, "row")} skipped.
-      </p>
-      {sheet !== undefined && <p>Read from the sheet “{sheet}”.</p>}
-    </>
-  );
-}
-
 /** Previews one chosen file. After the user has imported it, shows the result in the same form. */
 function TrackingFile({ file }: { readonly file: File }): JSX.Element {
   const { done: announce } = useOffice();
@@ -41,18 +23,22 @@ function TrackingFile({ file }: { readonly file: File }): JSX.Element {
     const { shipped, tracked } = summary;
     announce(`${plural(shipped, "parcel")} fulfilled${tracked > 0 ? `, tracking added to ${tracked}` : ""}.`);
   };
-  // A finding (an error or warning about the file) may offer remedies, which change a parameter of the request.
-  // Such a change starts a new preview, so the result of the last import is cleared.
+  // A remedy starts a new preview, so the result of the last import is cleared.
   const controls = {
     set(parameter: string, value?: string): void {
       setResult(undefined);
       preview.set(parameter, value);
     },
   };
-  // `summary.partial` lists the orders that have a parcel in the file, but still have other units to ship.
   const report = (summary: TrackingImportSummary): JSX.Element => (
     <>
-      <TrackingImportReport {...summary} />
+      <p>
+        {plural(summary.shipped, "parcel")} {summary.dryRun ? "to fulfill" : "fulfilled"},{" "}
+        {summary.tracked > 0 && `${summary.tracked} fulfilled before and given tracking, `}
+        {summary.unchanged} recorded before, {summary.problems.length} refused,{" "}
+        {plural(summary.skipped, "row")} skipped.
+      </p>
+      {summary.sheet !== undefined && <p>Read from the sheet “{summary.sheet}”.</p>}
       <FindingList findings={summary.warnings} controls={controls} />
       {summary.partial.length > 0 && (
         <p class="failure" role="alert">

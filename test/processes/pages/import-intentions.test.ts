@@ -127,7 +127,8 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
       open.delete(truth);
     }
   await attempt.meanwhile?.();
-  if ((await button.count()) > 0) await Promise.all([page.waitForResponse(/preview=|dryRun=false/), button.click()]);
+  if ((await button.count()) > 0)
+    await Promise.all([page.waitForResponse(/preview=|dryRun=false/), button.click()]);
 }
 
 test("the office gets what the file's author meant, or changes nothing", {

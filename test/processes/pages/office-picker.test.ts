@@ -261,7 +261,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
 
   await t.test("a count asks which location an unknown name means, and can skip unknown items", async () => {
     await startImport("Count the stock", "name,on hand @ St. Mary\nNib,8\nQuill,2\n");
-    await main.getByText("Say below what each location is").waitFor();
+    await box("Read St. Mary as another location").waitFor();
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     await assertAccessible(page, "the question about a location");
     await box("Read St. Mary as another location").selectOption("north");

@@ -42,6 +42,23 @@ const changedValueSchema = namedSchema(
   ),
 );
 
+const deliverySchema = reply(
+  {
+    name: describe("The delivery's name, as you first sent it in the parameter `delivery`.", string),
+    units: describe("The units that the delivery adds, or that its first import has added.", integer),
+    skippedUnits: describe(
+      "The units in skipped rows, such as rows of unknown items. To add them, import only those rows under a new name.",
+      integer,
+    ),
+  },
+  {
+    alreadyAddedAt: describe(
+      "For a repeated delivery, which adds nothing, the time of its first import.",
+      string,
+    ),
+  },
+);
+
 const importSummarySchema = namedSchema(
   "Imported",
   reply(
@@ -79,13 +96,10 @@ const importSummarySchema = namedSchema(
         `The values of existing items that change, the largest relative change first. The list has at most ${importLimits.previewValuesMax} values.`,
         array(changedValueSchema),
       ),
-      previewCount: describe(
-        "The number of all values that change, also beyond those in `preview`.",
-        integer,
-      ),
+      previewCount: describe("The number of changed values, also beyond those in `preview`.", integer),
       warningCount: integer,
       warnings: describe(
-        `Warnings about data that the import skips or shortens, and about possible mistakes, such as new items without stock. The list has at most ${importLimits.listLengthMax} warnings.`,
+        `Warnings about data that the import skips or shortens, and about effects that you may not expect. The list has at most ${importLimits.listLengthMax} warnings.`,
         array(fileWarningSchema),
       ),
       format: describe(
@@ -95,42 +109,14 @@ const importSummarySchema = namedSchema(
       ...tableReadingFields,
     },
     {
-      // The fields from here on are optional.
       previewId: describe(
         "Identifies the changes. Send a dry run's `previewId` in the parameter `preview`, to import exactly what the dry run showed.",
         string,
       ),
       sheet: sheetSchema,
       columnTable: columnTableSchema,
-      delivery: describe(
-        "Present if the file was imported as a delivery of goods, whose units are added to the stock.",
-        reply(
-          {
-            name: describe(
-              "Your name for this delivery of goods, as you first sent it in the parameter `delivery`.",
-              string,
-            ),
-            units: describe(
-              "The number of units that the delivery adds to the stock. If you import a delivery again, this is the number that the first import added.",
-              integer,
-            ),
-            skippedUnits: describe(
-              "The units in skipped rows, such as rows of unknown items. Importing the same delivery again does not add them. Put those rows in a file of their own, and import it with a new name in the parameter `delivery`.",
-              integer,
-            ),
-          },
-          {
-            alreadyAddedAt: describe(
-              "If you import the same delivery again, Bazaar adds no stock, and this field shows the time of the first import.",
-              string,
-            ),
-          },
-        ),
-      ),
-      unknownCount: describe(
-        "How many rows of unknown items were skipped because you sent `skipUnknown`.",
-        integer,
-      ),
+      delivery: describe("Present if the file was imported as a delivery.", deliverySchema),
+      unknownCount: describe("The number of rows that `skipUnknown` has skipped.", integer),
       unknownItems: describe(
         `The first ${importLimits.listedUnknownRowsMax} rows that were skipped because they name an unknown item.`,
         array(reply({ line: integer }, { name: string, sku: string })),
@@ -151,11 +137,9 @@ export const api = featureApi({
         "Import a file from a spreadsheet or a shop system, to edit items, receive a delivery or count the stock. If any row is refused, nothing is imported. The body is the file: text, or an .xlsx workbook.",
       allow: allowOperators("stock"),
       query: importOptions,
-      // The router leaves the body unread, because the handler reads the file itself.
       unreadBody: tableBody("name,price,quantity\nSomething else,17.99,10\n"),
       reply: data(importSummarySchema),
       errors: [fileRefusedError, "outcome-unknown", "internal"],
-      // The route can also answer with any refusal of the two commands that it sends to the market.
       refusalsOf: ["stage-import", "commit-import"],
       handle: (call, imports: ItemImporter) => imports.import(call),
     }),

@@ -40,7 +40,7 @@ test("the advice for a column of received units leads to a delivery, and never t
   );
   assert.match(
     await importErrorMessage(world, twelveMugs, "?setStock=true&delivery=A"),
-    /leave out --set-stock/,
+    /setStock cannot be combined with delivery/,
   );
   await importSuccessfully(world, twelveMugs, "?delivery=A");
   assert.equal(await stockOf(), 512);

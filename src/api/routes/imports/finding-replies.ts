@@ -1,18 +1,11 @@
 /**
- * Converts an import's findings to the JSON of HTTP replies, and declares the schemas of that JSON. A *finding* is
- * something to report about the file: a *problem* if it stops the import, and otherwise a *warning*. Its JSON has a
- * sentence for the command line, a `text` for screens, a code, facts, and *remedies*: the changes to the request that
- * may settle it. A *question* is a problem with `choices` for the user to answer.
+ * Converts an import's findings to the JSON of HTTP replies, and declares its schemas. A finding is a *problem* if it
+ * stops the import, and otherwise a *warning*. A *question* is a problem with `choices`.
  */
 
 import { type Finding, finding, type Phrase, phrase } from "../../../imports/findings/finding.ts";
-import { commandOf, flagOf } from "../../../imports/findings/remedies.ts";
 import { present } from "../../../lib/assert.ts";
-import {
-  type ErrorKind,
-  type Problem as HttpError,
-  problem as httpError,
-} from "../../http/request/problem.ts";
+import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -58,35 +51,25 @@ export const findingFields = {
   remedies: describe("The changes to the request that may settle the finding.", array(remedySchema)),
 };
 
-const choices = describe(
-  "The possible answers, if Bazaar needs you to say how to read the file. Send the file again, with your choice in the query parameter `answer`.",
-  array(
-    reply(
-      {
-        answer: describe(
-          "To pick this choice, import the file again with this value in the query parameter `answer`.",
-          string,
-        ),
-        label: describe("A description of the choice, to show to a person.", string),
-      },
-      {
-        units: describe(
-          "The total number of units that Bazaar would read from the file if you gave this answer. For example, if Bazaar asks which of two columns has the quantities, each choice shows the sum of its column.",
-          integer,
-        ),
-      },
-    ),
-  ),
-);
-
-const headingsField = describe(
-  "The file's headings, if another choice of columns may fix the problem.",
-  array(string),
+const choiceSchema = reply(
+  {
+    answer: describe("To pick this choice, send this value in the query parameter `answer`.", string),
+    label: describe("A description of the choice, to show to a person.", string),
+  },
+  { units: describe("The total number of units that Bazaar would then read from the file.", integer) },
 );
 
 const problemSchema = reply(
   { problem: string },
-  { line: integer, headings: headingsField, choices, ...findingFields },
+  {
+    line: integer,
+    headings: describe(
+      "The file's headings, if another choice of columns may fix the problem.",
+      array(string),
+    ),
+    choices: describe("The possible answers, if Bazaar asks how to read the file.", array(choiceSchema)),
+    ...findingFields,
+  },
 );
 
 export const fileProblemSchema = namedSchema("FileProblem", problemSchema);
@@ -103,17 +86,11 @@ export const fileRefusedError: ErrorKind = {
   facts: { problemCount: integer, problems: array(problemSchema) },
 };
 
-/**
- * Wraps the market's refusal of an import in a finding. The finding keeps the refusal's reason and simple facts, so
- * that the back office can word it as it does in its forms.
- */
-export function marketRefusalFinding({ reason, message, facts = {} }: HttpError): Finding {
-  const values = Object.entries(facts).flatMap(([name, value]) =>
-    typeof value === "object" ? [] : [[name, value] as const],
-  );
-  const sentence = phrase`${message}`;
-  const sentenceWithFacts: Phrase = { ...sentence, facts: { ...Object.fromEntries(values), reason } };
-  return finding.marketRefusal`${sentenceWithFacts}`;
+/** Keeps the refusal's reason and simple facts, so that the back office can word it as it does in its forms. */
+export function marketRefusalFinding({ reason, message, facts = {} }: Problem): Finding {
+  const values = Object.entries(facts).filter(([, value]) => typeof value !== "object");
+  const sentence: Phrase = { ...phrase`${message}`, facts: { ...Object.fromEntries(values), reason } };
+  return finding.marketRefusal`${sentence}`;
 }
 
 /** Builds the `findingFields`. A choice is listed as a remedy too, because it changes the parameter `answer`. */
@@ -126,10 +103,6 @@ function structuredFields({ code, details, words: { text, facts, remedies } }: F
   return { code, text, facts, remedies: [...(answers ?? []), ...remedies] };
 }
 
-/**
- * Converts a finding that stops the import. A finding's `words` have two wordings: `message` for the command line,
- * which becomes the JSON field `problem`, and `text` for screens.
- */
 export function findingToProblemJson(found: Finding): object {
   const { line, headings, choices } = found.details;
   return { line, problem: found.words.message, headings, choices, ...structuredFields(found) };
@@ -139,44 +112,21 @@ export function findingToWarningJson(found: Finding): object {
   return { line: found.details.line, warning: found.words.message, ...structuredFields(found) };
 }
 
-/**
- * A finding's sentence names command-line flags. For each flag, this is how the HTTP error spells its query parameter.
- * The value is shown only where it differs from the flag's, or needs explaining.
- */
-const parameterForms = {
-  column: "column=NAME=HEADING",
-  sheet: "sheet",
-  location: "location",
-  similar: "similar",
-  skipUnknown: "skipUnknown=true",
-  newLocation: "newLocation",
-  sameLocation: "sameLocation",
-  decimal: "decimal",
-  setStock: "setStock=true",
-};
+const spelledRemediesMax = 10;
 
-/** Builds a refused file's HTTP error. Its message quotes the first problem, and translates flags to parameters. */
-export function fileRefusedHttpError(
-  problems: readonly Finding[],
-  problemCount = problems.length,
-): HttpError {
+/** Builds a refused file's HTTP error. Its message quotes the first problem, and spells its flags as parameters. */
+export function fileRefusedHttpError(problems: readonly Finding[], problemCount = problems.length): Problem {
   const { details, words } = present(problems[0], "a problem");
   const where = details.line === undefined ? "" : `Line ${details.line}: `;
+  const others = problemCount - 1;
   const more =
-    problemCount > 1
-      ? ` There ${problemCount === 2 ? "is 1 more problem" : `are ${problemCount - 1} more problems`}.`
-      : "";
-  const offers = (parameter: string, value?: string): boolean =>
-    words.remedies.some((one) => one.parameter === parameter && (value === undefined || one.value === value));
-  const translations = [
-    ...Object.entries(parameterForms).flatMap(([name, form]) =>
-      offers(name) ? `${flagOf(name)} is the parameter ${form}` : [],
-    ),
-    ...["edit", "receive", "count"].flatMap((job) =>
-      offers("job", job) ? `${commandOf(job)} is the parameter job=${job}` : [],
-    ),
-  ];
-  const byHttp = translations.length > 0 ? ` By HTTP, ${translations.join(", and ")}.` : "";
+    others > 0 ? ` There ${others === 1 ? "is 1 more problem" : `are ${others} more problems`}.` : "";
+  const parameters = words.remedies
+    .slice(0, spelledRemediesMax)
+    .map(({ parameter, value, input = "" }) =>
+      value === undefined ? `without ${parameter}` : `with ${parameter}=${value}${input.toUpperCase()}`,
+    );
+  const byHttp = parameters.length > 0 ? ` By HTTP, send the file ${parameters.join(", or ")}.` : "";
   const message = `Nothing was imported. ${where}${words.message}${byHttp}${more}`;
-  return httpError(fileRefusedError, message, { problemCount, problems: problems.map(findingToProblemJson) });
+  return problem(fileRefusedError, message, { problemCount, problems: problems.map(findingToProblemJson) });
 }

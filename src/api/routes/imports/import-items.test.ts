@@ -119,7 +119,7 @@ test("an import takes price and quantity from the columns that the user names", 
   assert.deepEqual(statusAndReason((await postImport(file, "?column=cost=SKU")).answer), [400, "malformed"]);
   assert.match(
     await importErrorMessage("name,Cost\nHat,5\n"),
-    /without a price.* --column price=.* column=NAME=HEADING/,
+    /without a price.* --column price=.* column=price=HEADING/,
   );
 });
 

@@ -1,18 +1,13 @@
 /**
- * Handles `POST /<resource>/import`, which imports a file of items, a delivery or a stock count. It receives the file,
- * plans the changes, submits them to the market, and answers with a summary. Either all rows are imported or none. With
- * `dryRun=true` it only says what would happen.
- *
- * The type `Problem` is an HTTP error, while `findings.problems` are the errors in the file.
- *
- * The parameter `delivery` gives a delivery a name. The market remembers the name, so that sending the same file again
- * does not add its units twice.
+ * Handles `POST /<resource>/import`: receives the file, plans the changes, submits them to the market, and answers with
+ * a summary. The type `Problem` is an HTTP error, while `findings.problems` are the errors in the file.
  */
 
 import { type AddedDelivery, nameTakenBy } from "../../../features/imports/deliveries.ts";
 import { shortenText } from "../../../imports/cells/fitted-text.ts";
-import { finding } from "../../../imports/findings/finding.ts";
-import { without } from "../../../imports/findings/remedies.ts";
+import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
+import { importLimits } from "../../../imports/findings/limits.ts";
+import type { ChangePreview } from "../../../imports/plan/listed-change.ts";
 import type { Position } from "../../../lib/units.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";
@@ -36,11 +31,8 @@ import {
 } from "./import-submission.ts";
 import { buildImportSummary } from "./import-summary.ts";
 import { type PlannedImport, planImport, readDelivery } from "./plan-import.ts";
-import { previewProblem } from "./preview-check.ts";
 
 const adviceAfterFailure = "Import the file again with dryRun=true to see what is still to be changed.";
-
-const countAndDeliveryFinding = finding.wrongOption`A file either adds to the stock or replaces it. For a delivery, leave out ${without("setStock")}.`;
 
 const dryRunInterrupted = finding.incompleteCheck`Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.`;
 
@@ -65,8 +57,8 @@ export class ItemImporter {
 
   import(call: Call<undefined, ImportOptions>): void {
     const { http, query: options } = call;
-    const refused = parameterProblem(options);
-    if (refused) return respondProblem(http, refused);
+    const contradiction = jobProblem(options);
+    if (contradiction) return respondProblem(http, malformed(contradiction));
     return this.#oneImportAtATime.run(http, (bytes) =>
       this.#importFile(http, bytes, options).catch((error: unknown) =>
         error instanceof TableUnavailable
@@ -80,7 +72,6 @@ export class ItemImporter {
     const context = this.#context;
     const { dryRun = false, delivery: deliveryName } = options;
     const planned = await planImport(context, bytes, options);
-    // Instead of a plan, `planImport` may return an array of the errors that prevent one.
     if (Array.isArray(planned)) return respondProblem(http, fileRefusedHttpError(planned));
     const { findings, writer, preview } = planned.plan;
     const earlierDelivery = planned.delivery?.earlier;
@@ -100,8 +91,6 @@ export class ItemImporter {
       const isRefusal = outcome.status < 500;
       if (deliveryName && isRefusal && (await readDelivery(await TableReads.open(context), deliveryName)))
         return this.#importFile(http, bytes, options);
-      // A dry run still answers with its summary after two kinds of refusal. A concurrent change becomes the summary's
-      // first warning. A refusal that the file has caused becomes one of the summary's problems.
       if (dryRun && isCausedByConcurrentChange(outcome)) findings.addUrgent([dryRunInterrupted]);
       else if (dryRun && isCausedByFile(outcome)) findings.add(marketRefusalFinding(outcome));
       else return respondProblem(http, outcome);
@@ -115,7 +104,6 @@ export class ItemImporter {
     const context = this.#context;
     const { dryRun = false, delivery: deliveryName } = options;
     const note = options.note ?? (deliveryName && shortenText(`Delivery ${deliveryName}`));
-    // `writer` holds the planned changes, encoded in `parts` of one command each.
     const { findings, writer } = planned.plan;
     if (findings.problemCount > 0 || writer.parts.length === 0) return undefined;
     // A dry run is submitted too, so that the market checks it without applying it.
@@ -136,9 +124,14 @@ export class ItemImporter {
   }
 }
 
-/** Returns an error if the parameters contradict each other. */
-function parameterProblem(options: ImportOptions): Problem | undefined {
-  const contradiction = jobProblem(options);
-  if (contradiction) return malformed(contradiction);
-  return options.delivery && options.setStock ? fileRefusedHttpError([countAndDeliveryFinding]) : undefined;
+/** Refuses an import whose changes are no longer those of the `named` preview. The facts have the new preview. */
+function previewProblem(preview: ChangePreview, named: string | undefined): Finding | undefined {
+  if (named === undefined || named === preview.id) return undefined;
+  const sentence = phrase`The items or the file have changed since the preview, so the import would do something else. Look at a new preview first.`;
+  const facts = {
+    previewId: preview.id,
+    previewCount: preview.count,
+    preview: preview.largest().slice(0, importLimits.listLengthMax),
+  };
+  return finding.outdatedPreview`${{ ...sentence, facts }}`;
 }

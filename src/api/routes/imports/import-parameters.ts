@@ -1,7 +1,4 @@
-/**
- * Declares and checks the query parameters of imports. `jobOf` combines them into the *job*: whether the file edits
- * items, is a delivery or counts the stock.
- */
+/** Declares and checks the query parameters of imports. */
 
 import { similarRowModes } from "../../../features/imports/operation.ts";
 import type { Answers, Job } from "../../../imports/findings/job.ts";
@@ -16,9 +13,11 @@ import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts
 import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 
+const withoutEffect = (habit: string) => parameter(`Has no effect. Bazaar always ${habit}.`, queryBoolean);
+
 /** The parameters about questions, which the import of parcels has too. */
 export const questionParameters = {
-  ask: parameter("Has no effect. Bazaar always asks if a file leaves a doubt.", queryBoolean),
+  ask: withoutEffect("asks if a file leaves a doubt"),
   answer: repeatedParameter(
     "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `hidden=skip`. You can repeat this parameter.",
     field({ type: "array", items: { type: "string", pattern: "=" } }, (values) =>
@@ -102,14 +101,8 @@ export const importOptions = {
     "Use this if the file has another name for one of your locations. For example, `Warehouse North=north` makes Bazaar read the file's `Warehouse North` as your existing location `north`.",
     textList,
   ),
-  requireLocation: parameter(
-    "Has no effect. Bazaar always asks where you counted, if an item lies at other locations than `default`.",
-    queryBoolean,
-  ),
-  refuseSurplus: parameter(
-    "Has no effect. Bazaar always refuses a stock count that would leave an item with more units than you counted.",
-    queryBoolean,
-  ),
+  requireLocation: withoutEffect("asks where you counted, if an item lies at other locations than `default`"),
+  refuseSurplus: withoutEffect("refuses a count that would leave an item with more units than you counted"),
   sheet: parameter("The sheet to read, if a workbook has several that may have the table.", anyText),
   note: parameter("Your reason for the change. The change feed shows this note.", text),
   encoding: parameter(
@@ -126,6 +119,8 @@ export function jobProblem(options: ImportOptions): string | undefined {
   const job = jobOf(options).kind;
   if (setStock && options.job !== undefined)
     return "setStock cannot be combined with job: to replace the stock, use job=count alone";
+  if (setStock && delivery !== undefined)
+    return "setStock cannot be combined with delivery: a file either adds to the stock or replaces it";
   if (job === "receive" && delivery === undefined)
     return "job=receive needs delivery=NAME, such as the note's number, so that a repetition adds nothing";
   if (job !== "receive" && delivery !== undefined)

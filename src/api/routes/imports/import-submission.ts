@@ -11,7 +11,6 @@ import { randomFillSync } from "node:crypto";
 import type { Command, Refusal, Reply } from "../../../app/schema.ts";
 import type { StockDelivery } from "../../../features/imports/deliveries.ts";
 import { importLimits } from "../../../imports/findings/limits.ts";
-import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
@@ -31,10 +30,7 @@ const importOutcomeUnknownProblem = problem(
   "No answer came in time, so the file may have been imported. It is safe to import it again, a delivery under the same name: rows that were already imported change nothing.",
 );
 
-/**
- * Converts the market's refusal of an import to an HTTP error. The market can refuse a file that the front-end
- * found valid, because it runs its own checks, and its items may have changed in between.
- */
+/** The market can refuse a file that the front-end found valid, because its items may have changed in between. */
 export function importRefusalProblem(context: ChangeContext, refusal: Refusal): Problem {
   const converted = refusalToProblem(context, refusal);
   if (refusal.reason === "stock-changed") {
@@ -45,11 +41,7 @@ export function importRefusalProblem(context: ChangeContext, refusal: Refusal): 
   return { ...converted, message: `Nothing was imported. ${converted.message}` };
 }
 
-/**
- * Submits a command with a new request id. Ids come from this process's *session* with the market, which numbers its
- * commands so that a resent one is executed only once. Resolves to the market's reply, or to `undefined` if there is no
- * session yet or no reply in time.
- */
+/** Numbers the command in this process's session, so that it runs only once. Resolves to `undefined` without a reply. */
 export async function submitWithRequestId(
   context: ChangeContext,
   create: (id: RequestId) => Command,
@@ -66,15 +58,7 @@ export async function submitWithRequestId(
   return stored.kind === "reply" ? stored.reply : reply;
 }
 
-function randomImportId(): Hash128 {
-  const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
-  return [a, b, c, d];
-}
-
-/**
- * Runs an import whose encoded rows are split into `parts`. Resolves to the log position at which it is complete, or to
- * an error. `by` says who makes the import. `delivery` is given if the file is a delivery note.
- */
+/** Resolves to the log position at which the import is complete, or to an error. */
 export async function submitImport(
   context: ChangeContext,
   parts: readonly Uint8Array[],
@@ -82,19 +66,13 @@ export async function submitImport(
   isDryRun = false,
   delivery?: StockDelivery,
 ): Promise<Position | Problem> {
-  // `admission` says whether one more command may be sent. It refuses if the leader has been missing for a while, or if
-  // the queue of commands is full. An import has no idempotency key, so it gets the error `withoutKey`.
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
   if (context.sessionKeeper.session === undefined) return stillStartingProblem;
-  const sharedFields = { import: randomImportId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
+  const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
+  const sharedFields = { import: [a, b, c, d] as const, ...(by && { by }), ...(isDryRun && { isDryRun }) };
   for (const [part, rows] of parts.entries()) {
-    const reply = await submitWithRequestId(context, (id) => ({
-      kind: "stage-import",
-      id,
-      ...sharedFields,
-      part,
-      rows,
-    }));
+    const staged = { kind: "stage-import", ...sharedFields, part, rows } as const;
+    const reply = await submitWithRequestId(context, (id) => ({ ...staged, id }));
     if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
     if (reply?.kind !== "import") return notImportedProblem;
   }

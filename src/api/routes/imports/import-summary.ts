@@ -6,11 +6,7 @@ import type { DeliveryTally } from "../../../imports/plan/delivery-tally.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
 import type { PlannedImport } from "./plan-import.ts";
 
-/**
- * Describes the delivery that a file adds to the stock. If an earlier import has already added the same delivery,
- * `earlier` is set, and the result has that import's name, units and time. `skippedUnits` are the units that the file
- * lists but that are not added, such as those of unknown items.
- */
+/** A repeated delivery has the name, units and time of its first import. */
 function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }: DeliveryTally): object {
   const { name, units } = earlier ?? deliveryToStore;
   const repeated = earlier && { alreadyAddedAt: new Date(earlier.addedAt).toISOString() };

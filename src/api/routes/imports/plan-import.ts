@@ -1,16 +1,4 @@
-/**
- * Turns an uploaded file of items into a plan of changes. Nothing changes in the market; the caller submits the plan.
- * The request's *job* says what the file is for. Suppose that the market has 5 mugs, and the file is:
- *
- *     name,quantity
- *     Mug,3
- *
- * As a delivery (`job=receive`), the plan takes the stock from 5 to 8. As a count (`job=count`), it takes the stock
- * from 5 to 3. These two *stock jobs* change only stock. Other imports can also create and edit items.
- *
- * A `Finding` is an error, a question or a warning about the file. The user answers a question by repeating the request
- * with the answer.
- */
+/** Turns an uploaded file of items into a plan of changes. Nothing changes in the market; the caller submits the plan. */
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
@@ -97,11 +85,7 @@ export async function planImport(
   return { file, plan, locations, delivery };
 }
 
-/**
- * Checks the request's parameters about locations, and records the answers in `locations`. A location in the file may
- * be one of the market's locations under another name: `sameLocation` answers that it is, and `newLocation` that it is
- * not. `location` says where the units belong if the file names no location for them.
- */
+/** Checks the request's parameters about locations, and records them in `locations`. */
 function recordLocationAnswers(locations: ImportLocations, options: ImportOptions): Finding | undefined {
   const { newLocation, sameLocation, location } = options;
   const answerProblem = locations.recordAnswers(newLocation, sameLocation);

@@ -160,3 +160,35 @@ test("a file beyond a limit is refused for that reason, and a huge cell makes no
   assert.equal(problems.length, 5);
   assert.ok(JSON.stringify(problems).length < 5_000);
 });
+
+test("whichever column has a huge text in every row, the reply stays small", async (t) => {
+  const world = await startWorldForTest(t);
+  await send(world, "name,sku,price,quantity\nAnt,A,1,1");
+  const strings = `<si><t>${"9x".repeat(2 ** 16)}</t></si>`;
+  const itemHeadings = "name,sku,price,quantity,unit,location,size,product,uses,options,currency,title,topic";
+  for (const [path, row, headings] of [
+    [
+      "stocks/import?job=edit",
+      { name: "Bee", price: "1" },
+      `${itemHeadings},max per order,retired,available from`,
+    ],
+    [
+      "stocks/import?job=count&skipUnknown=true",
+      { sku: "A", quantity: "1" },
+      "name,sku,quantity,unit,location,bin",
+    ],
+    [
+      "to-ship/import?ask=true",
+      { order: "0", tracking: "T" },
+      "order,tracking,location,line,quantity,status",
+    ],
+  ] as const)
+    for (const heading of headings.split(",")) {
+      const cells = { ...row, [heading]: ['t="s"', "0"] as const };
+      const Table = sheetXml([Object.keys(cells), Object.values(cells), Object.values(cells)]);
+      const body = Buffer.from(buildWorkbook({ Table }, "", strings));
+      const response = await fetch(`${world.url}/${path}&dryRun=true`, { method: "POST", body });
+      const { length } = await response.text();
+      assert.ok([200, 422].includes(response.status) && length < 20_000, `${path}, ${heading}: ${length}`);
+    }
+});

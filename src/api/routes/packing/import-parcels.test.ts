@@ -228,7 +228,7 @@ test("refusals advise a packer in the words of the table and the back office", a
     ["0,T1,south,0,2", /only 1 on hand\. Write the location .* “Count”/],
     ["0,T1,,0,3", /Check the columns "order", "line" and "quantity"/],
     ["0,T1,,0,1,,1 x Tea (west)", /Empty that cell/],
-    ["0,T1,Montreal", /Did you mean "Montréal"\?/],
+    ["0,T1,Montreal", /Choose one of .*"Montréal"/],
     ["0,T1,moon", /Choose one of "default"/],
     ["0,T1\n0,T2", /nothing to ship.*“Edit tracking”/],
   ] as const) {

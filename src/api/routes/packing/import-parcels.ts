@@ -2,8 +2,6 @@
  * `POST /to-ship/import`: records parcels from a spreadsheet of order numbers and tracking texts. Each parcel is a
  * separate command, which the market refuses if the order has that tracking text already. So an interrupted import can
  * safely be repeated. The orders are handled a few at a time, so that a large file does not delay buyers.
- *
- * `TableReads`, `TableRefused` and `TableUnavailable` are about the market's database tables, not the spreadsheet.
  */
 
 import { Finding } from "../../../imports/findings/finding.ts";
@@ -39,10 +37,7 @@ const outcomeUnknownProblem = problem(
 
 const concurrentOrdersMax = 32;
 
-/**
- * Handles an uploaded spreadsheet of parcels, and answers the request. Rejects with `TableUnavailable` if the market
- * stops answering before a parcel can have been recorded.
- */
+/** Answers the request. Rejects with `TableUnavailable` only if no parcel can have been recorded. */
 export async function importParcels(call: ImportCall, bytes: Uint8Array): Promise<void> {
   const { context, http, query } = call;
   const reads = await TableReads.open(context);
@@ -62,8 +57,6 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
   const results = await shipOrders(call, reads, file);
   const outcomes = results.flatMap((each) => each.outcomes);
   for (const warning of [...file.fileWarnings, ...rowWarnings.warnings()]) findings.add(warning);
-  // A new parcel is `shipped`. A parcel that was recorded before is `tracked` if it now gets its tracking text, and
-  // otherwise `unchanged`. `partial` lists the orders that got a parcel, but still have units to ship.
   const summary = {
     dryRun: query.dryRun ?? false,
     shipped: outcomes.filter((each) => each === "shipped").length,
@@ -112,20 +105,16 @@ async function shipOrders(call: ImportCall, reads: TableReads, file: ParcelFile)
   return results;
 }
 
-/**
- * Reads each order's pick list: which units the packers fetch from which location. Call it before the first parcel is
- * recorded, because recording a parcel changes the stock. `numbers` are the order numbers in the file.
- */
+/** Reads the orders' pick lists. Call it before the first parcel is recorded, because that changes the stock. */
 async function readPickLists(reads: TableReads, numbers: ReadonlySet<number>): Promise<PickListLookup> {
   // The lists are kept as JSON. They can have millions of entries, and so many objects would slow garbage collection.
   const jsonByOrder = new Map<number, string>();
   const picker = new StockPicker(reads);
   const first = Math.min(...numbers);
   const last = Math.min(Math.max(...numbers), await reads.lastOrderNumber());
-  // `first` exceeds `last` if the file has no orders, or only numbers above that of the market's newest order.
-  const mayNameExistingOrder = first <= last;
   const range = { after: first - 1, before: last + 1 };
-  for await (const states of mayNameExistingOrder ? readUnshippedOrders(reads, range) : []) {
+  // `first` exceeds `last` if the file has no orders, or only numbers above that of the market's newest order.
+  for await (const states of first <= last ? readUnshippedOrders(reads, range) : []) {
     const { orders } = await picker.pick(states.filter(({ order }) => numbers.has(order.number)));
     for (const { number, parts } of orders) jsonByOrder.set(number, JSON.stringify(parts));
   }

@@ -17,15 +17,8 @@ export interface XmlVisitor {
   close?(name: string): void;
 }
 
-export interface WorkbookArchive {
-  /**
-   * Adds these files' unpacked sizes to a running total, and throws `WorkbookRefusal` if it exceeds the limit. Call it
-   * before `read`, so that an oversized workbook is refused before the slow parsing begins.
-   */
-  admit(paths: readonly string[]): Promise<void>;
-  /** Streams one XML file to `visitor`. Resolves to false if the archive has no such file. */
-  read(path: string, visitor: XmlVisitor): Promise<boolean>;
-}
+/** Streams one XML file to `visitor`. Resolves to false if the archive has no such file. */
+export type ReadPart = (path: string, visitor: XmlVisitor) => Promise<boolean>;
 
 const localName = (name: string): string => name.slice(name.indexOf(":") + 1);
 
@@ -39,9 +32,9 @@ const decodeAstralReferences = (text: string): string =>
     String.fromCodePoint(Number(`0${code}`)),
   );
 
-export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
+export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  // The library need not check the declared sizes, because `admit` counts the bytes that are really unpacked.
+  // The library need not check the declared sizes, because the bytes that are really unpacked are counted.
   const archive = await fromBufferPromise(file, { validateEntrySizes: false });
   const { parts, unpackedBytes, tokenBytes } = workbookLimits;
   if (archive.entryCount > parts)
@@ -51,26 +44,13 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
   // The names of parts are compared without regard to case (ECMA-376, part 2), and some writers rely on that.
   const entries = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
-  /** Returns `size` unchanged, or throws if it exceeds the limit. */
-  const checkUnpackedSize = (size: number): number => {
-    if (size <= unpackedBytes) return size;
-    throw new WorkbookRefusal(
-      `The workbook is larger than ${unpackedBytes / 2 ** 20} MiB when it is unpacked. Split it into smaller files.`,
-    );
-  };
-  let unpackedTotal = 0;
-  const admit: WorkbookArchive["admit"] = async (paths) => {
-    const found = paths.flatMap((path) => entries.get(path.toLowerCase()) ?? []);
-    checkUnpackedSize(found.reduce((sum, entry) => sum + entry.uncompressedSize, unpackedTotal));
-    // The sizes in the zip directory may be false, so the unpacked bytes are counted too.
-    for (const entry of found)
-      for await (const chunk of await archive.openReadStreamPromise(entry))
-        unpackedTotal = checkUnpackedSize(unpackedTotal + chunk.length);
-  };
-  const read: WorkbookArchive["read"] = async (path, visitor) => {
+  let size = 0;
+  const tooLarge = `The workbook is larger than ${unpackedBytes / 2 ** 20} MiB when it is unpacked. Split it into smaller files.`;
+  return async (path, visitor) => {
     const entry = entries.get(path.toLowerCase());
     if (entry === undefined) return false;
-    let [size, sizeAtLastTag] = [0, 0];
+    if (size + entry.uncompressedSize > unpackedBytes) throw new WorkbookRefusal(tooLarge);
+    let sizeAtLastTag = size;
     const parser = new Parser();
     parser.on("openTag", (name, attributes, decode) => {
       sizeAtLastTag = size;
@@ -87,6 +67,7 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
     const decoder = new TextDecoder();
     for await (const chunk of (await archive.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
       size += chunk.length;
+      if (size > unpackedBytes) throw new WorkbookRefusal(tooLarge);
       parser.write(decoder.decode(chunk, { stream: true }));
       // Limit the bytes since the last opening tag, so that one huge text or tag cannot fill the memory.
       if (size - sizeAtLastTag > tokenBytes)
@@ -95,5 +76,4 @@ export async function openArchive(bytes: Uint8Array): Promise<WorkbookArchive> {
     parser.end();
     return true;
   };
-  return { admit, read };
 }

@@ -1,10 +1,7 @@
-/**
- * Reads the data that all sheets of an .xlsx workbook share: the list of sheets, the shared strings, the cell formats
- * and the settings. The sheets' cells refer to this data, so it is read first.
- */
+/** Reads what the cells of all sheets of a workbook refer to: the shared strings, the formats and the settings. */
 import { posix } from "node:path";
 import { type CellFormat, parseCellFormat } from "./cell-format.ts";
-import { type WorkbookArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { type ReadPart, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
 export interface SheetTab {
@@ -60,15 +57,14 @@ export const isTrue = (value: string | undefined): boolean => value === "1" || v
  * to its main part. `pathsById` has the worksheets, and `pathsByType` the other parts.
  */
 async function readRelations(
-  archive: WorkbookArchive,
+  read: ReadPart,
   source: string,
 ): Promise<Record<"pathsById" | "pathsByType", ReadonlyMap<string | undefined, string>>> {
   const { dir, base } = posix.parse(source);
   const relationsPath = posix.join(dir, "_rels", `${base}.rels`);
   const pathsById = new Map<string | undefined, string>();
   const pathsByType = new Map<string | undefined, string>();
-  await archive.admit([relationsPath]);
-  await archive.read(relationsPath, {
+  await read(relationsPath, {
     open(_, attribute) {
       const path = posix.resolve("/", dir, attribute("Target") ?? "").slice(1);
       const type = posix.basename(attribute("Type") ?? "");
@@ -79,15 +75,11 @@ async function readRelations(
   return { pathsById, pathsByType };
 }
 
-export async function readWorkbookContents(archive: WorkbookArchive): Promise<WorkbookContents> {
-  const { admit: checkUnpackedSize, read } = archive;
-  const workbookPath =
-    (await readRelations(archive, "")).pathsByType.get("officeDocument") ?? "xl/workbook.xml";
-  const { pathsById, pathsByType } = await readRelations(archive, workbookPath);
-  await checkUnpackedSize([workbookPath]);
+export async function readWorkbookContents(read: ReadPart): Promise<WorkbookContents> {
+  const workbookPath = (await readRelations(read, "")).pathsByType.get("officeDocument") ?? "xl/workbook.xml";
+  const { pathsById, pathsByType } = await readRelations(read, workbookPath);
   const sheets = new Map<string, SheetTab>();
-  let [countsFrom1904, needsCalculation] = [false, false];
-  let isWorkbook = false;
+  let [isWorkbook, countsFrom1904, needsCalculation] = [false, false, false];
   await read(workbookPath, {
     open(name, attribute) {
       isWorkbook ||= name === "workbook";
@@ -103,7 +95,6 @@ export async function readWorkbookContents(archive: WorkbookArchive): Promise<Wo
       "The file is not an .xlsx workbook. It is another kind of ZIP file, such as .ods.",
     );
   const pathOf = (type: string): string => pathsByType.get(type) ?? `xl/${type}.xml`;
-  await checkUnpackedSize([pathOf("sharedStrings"), pathOf("styles"), ...sheets.keys()]);
   const strings: string[] = [];
   const stringVisitor = elementValueVisitor("si", (text) => strings.push(text));
   await read(pathOf("sharedStrings"), stringVisitor);
@@ -115,7 +106,7 @@ export async function readWorkbookContents(archive: WorkbookArchive): Promise<Wo
 const formatCharactersMax = 255;
 
 /** Returns the number format of each cell style (`xf` in `cellXfs`). `numFmt` elements define the custom formats. */
-async function readFormats(read: WorkbookArchive["read"], path: string): Promise<readonly CellFormat[]> {
+async function readFormats(read: ReadPart, path: string): Promise<readonly CellFormat[]> {
   const codes = new Map<number, string | undefined>();
   const formats: CellFormat[] = [];
   let isInCellXfs = false;

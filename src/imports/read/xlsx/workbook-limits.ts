@@ -5,10 +5,7 @@
 export const workbookLimits = {
   /** Maximum size of the XML that is read. Pictures are not unpacked. */
   unpackedBytes: 128 * 1024 * 1024,
-  /**
-   * Maximum size of all sheets as CSV. The CSV can be much larger than the workbook, which stores each repeated text
-   * only once.
-   */
+  /** Maximum size of all sheets as CSV, which repeats each text that the workbook stores only once. */
   textBytes: 128 * 1024 * 1024,
   /** Maximum size of one XML tag or text node. */
   tokenBytes: 4 * 1024 * 1024,

@@ -1,7 +1,5 @@
-/**
- * Converts the sheets of an imported .xlsx workbook to CSV, so that the rest of the import reads them like a text
- * file. This can take seconds, so it runs in a worker thread.
- */
+/** Converts the sheets of an .xlsx workbook to CSV. This can take seconds, so it runs in a worker thread. */
+
 import { saveAsCsvAdvice } from "../../findings/remedies.ts";
 import { readRecords, type TableRecord } from "../table-records.ts";
 import { type MergedRange, withMergedCells } from "./merged-cells.ts";
@@ -31,14 +29,14 @@ export interface SheetText extends SheetTab {
 /** Returns every sheet as CSV, or a sentence that tells the user why the workbook cannot be read. */
 export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | { problem: string }> {
   try {
-    const archive = await openArchive(bytes);
-    const contents = await readWorkbookContents(archive);
+    const readPart = await openArchive(bytes);
+    const contents = await readWorkbookContents(readPart);
     const writer = new SheetWriter();
     const sheets: SheetText[] = [];
     for (const [path, tab] of contents.sheets) {
       const hidden = { hiddenLines: new Set<number>(), hiddenColumns: new Set<number>() };
       const ranges: MergedRange[] = [];
-      if (!(await archive.read(path, sheetCellVisitor(contents, writer, hidden, ranges))))
+      if (!(await readPart(path, sheetCellVisitor(contents, writer, hidden, ranges))))
         throw new Error(`${path} is missing`);
       const mergedColumns = ranges.length > 0 ? mergeCells(writer, ranges) : new Map();
       sheets.push({ ...tab, bytes: writer.endSheet(), ...hidden, mergedColumns });
@@ -67,15 +65,8 @@ const columnNumber = (letters: string): number =>
 /** Parses a range such as `B2:C4`. */
 function parseRange(reference: string): MergedRange[] {
   const [, left, top, right = "", bottom] = /^([A-Z]{1,3})(\d+):([A-Z]{1,3})(\d+)$/.exec(reference) ?? [];
-  if (left === undefined) return [];
-  return [
-    {
-      top: Number(top),
-      bottom: Number(bottom),
-      left: columnNumber(left) - 1,
-      right: columnNumber(right) - 1,
-    },
-  ];
+  const columns = { left: columnNumber(left ?? "") - 1, right: columnNumber(right) - 1 };
+  return left === undefined ? [] : [{ top: Number(top), bottom: Number(bottom), ...columns }];
 }
 
 /**

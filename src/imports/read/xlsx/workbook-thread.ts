@@ -1,7 +1,5 @@
-/**
- * The entry point of the worker thread that converts one imported .xlsx workbook to CSV. It gets the file's bytes, and
- * posts one message: the sheets, or the reason why they cannot be read.
- */
+/** The worker thread that converts one workbook. It posts one message: the sheets, or why they cannot be read. */
+
 import { parentPort, workerData } from "node:worker_threads";
 import type { ThreadData } from "../../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";
