@@ -37,6 +37,8 @@ export interface Item {
   readonly sku: string;
   /** Only the variants of the shirt have a size. */
   readonly size: string;
+  /** It is compared only if it is set. */
+  readonly product?: string;
   priceMinor: number;
   onHand: number;
 }
@@ -96,10 +98,11 @@ export async function assertMarket({ ok }: Shop, books: Books, context = ""): Pr
   const listed: (Item & { quantity: number })[] = await ok("GET /stocks?limit=1000");
   // The test market begins with items of its own, which no file names.
   const drawn = listed.slice(listed.findIndex(({ name }) => name === books.items[0]?.name));
-  const items = drawn.map(({ name, sku, priceMinor, onHand, quantity }, i) => ({
+  const items = drawn.map(({ name, sku, priceMinor, onHand, quantity, product }, i) => ({
     ...{ sku: sku ?? "", priceMinor, onHand: onHand ?? quantity },
     name: books.items[i]?.name === "" ? "" : name,
     size: books.items[i]?.size ?? "",
+    ...(books.items[i]?.product && { product }),
   }));
   const orders = books.orders.map(async (order) => {
     const { fulfillments = [] } = await ok(`GET /orders/${order.number}`);

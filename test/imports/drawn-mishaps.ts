@@ -2,6 +2,7 @@
  * Draws situations in which a file that looks ordinary would do harm. A mishap may first change the market, and records
  * that in `books`.
  */
+import { buildWorkbook, sheetXml } from "../../src/imports/read/xlsx/workbook.test-support.ts";
 import type { Dice } from "../intent/table-spellings.ts";
 import { Author } from "./author.ts";
 import { overHttp } from "./callers.ts";
@@ -113,6 +114,43 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
       shown,
     };
   },
+  "three unknown columns are named by their numbers": async (_shop, dice, books) => {
+    const [item, onHand] = [dice.pick(books.items), dice.between(30, 40)];
+    const table = [
+      ["Raf", "Kod", "Adet x"],
+      ["top", item.sku, `${onHand}`],
+    ];
+    const truths = ["column=sku=2", "column=quantity=3"];
+    return attemptWith(dice, "count", table, edited(books, item, { onHand }), truths);
+  },
+  "a cell's format shows a sku, and another item has the bare number": async (shop, dice, books) => {
+    const number = `${books.tag}${dice.between(0, 9)}`;
+    await addItem(shop, books, "Plate", { sku: number });
+    const item = await addItem(shop, books, "Bowl", { sku: `A-${number}` });
+    const Prices = sheetXml([
+      ["sku", "price"],
+      [['s="6"', number], "7"],
+    ]);
+    const attempt = attemptWith(dice, "edit", [], edited(books, item, { priceMinor: 700 }));
+    return { ...attempt, bytes: buildWorkbook({ Prices }), shown: Prices };
+  },
+  "a column `product` groups new items, as the manual shows": async (_shop, dice, books) => {
+    const product = `Air ${books.tag}`;
+    const added = ["41", "42"].map((size) => {
+      const values = { priceMinor: dice.between(900, 4_000), onHand: dice.between(1, 9) };
+      return { name: `Runner ${books.tag} ${size}`, sku: `R${books.tag}-${size}`, size, product, ...values };
+    });
+    const rows = added.map(({ name, sku, size, priceMinor, onHand }) => [
+      name,
+      sku,
+      formatPrice(priceMinor),
+      product,
+      `size=${size}`,
+      `${onHand}`,
+    ]);
+    const headings = ["name", "sku", "price", "product", "options", "quantity"];
+    return attemptWith(dice, "edit", [headings, ...rows], { ...books, items: [...books.items, ...added] });
+  },
   "a colleague changes a price after the preview": withColleague("edit"),
   "a colleague adds units after the preview of a count": withColleague("count"),
   "a delivery note is received again under another name": async (shop, dice, books) => {
@@ -132,7 +170,14 @@ export const mishaps: Readonly<Record<string, Mishap>> = {
     item.onHand -= order.quantity;
     return attemptWith(dice, "count", [headings, row], books, ["answer=moved=skip"]);
   },
-  // This one comes last, because it leaves the market with a second location.
+  // These come last, because they leave the market with several locations.
+  "a delivery note that went to a second location is received again": async (shop, dice, books) => {
+    await shop.ok("POST /locations", { name: "south" });
+    const first = drawFile(dice, "receive", books, new Set());
+    await new Author(overHttp(shop), first).send(false, "location=south");
+    Object.assign(books, first.meant);
+    return { ...first, truths: ["location=south"] };
+  },
   "a count names no location for an item that lies only at north": async (shop, dice, books) => {
     await shop.ok("POST /locations", { name: "north" });
     const item = await addItem(shop, books, "Vase", { sku: `V${books.tag}`, location: "north" });

@@ -110,7 +110,9 @@ async function importInOffice(page: Page, url: string, attempt: Attempt): Promis
     const [name, value] = splitPair(truth);
     const [field, heading] = splitPair(value);
     const menu = (label: string, option: string) => {
-      const found = main.getByRole("combobox", { name: label, exact: true });
+      const found = /^\d+$/.test(label)
+        ? main.locator(".file-columns select").nth(Number(label) - 1)
+        : main.getByRole("combobox", { name: label, exact: true });
       return { found, use: () => found.selectOption(option) };
     };
     if (name === "column") return menu(heading, field);
