@@ -58,10 +58,11 @@ export function askForSameLocation(name: string): Phrase {
  * Lets the user pick a location for the rows that name none. The phrase completes a sentence such as "Say where you
  * counted, …". The command line shows the location `example` as the flag's value.
  */
-export function askForLocation(example: string): Phrase {
+export function askForLocation(example?: string): Phrase {
   const label = "Choose the location";
   const offered = { parameter: "location", value: "", input: "location", label } as const;
-  return remedy(`as in --location ${quoteForShell(example)}`, offered, "with ");
+  const flag = example === undefined ? "with --location NAME" : `as in --location ${quoteForShell(example)}`;
+  return remedy(flag, offered, "with ");
 }
 
 /**

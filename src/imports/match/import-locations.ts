@@ -33,6 +33,7 @@ import {
 } from "../interpret/columns/item-row.ts";
 import type { LocationInImportFile } from "../interpret/columns/store-columns.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
+import type { ItemFile } from "../interpret/item-file.ts";
 
 export const renamingAdvice = (name: string): Phrase =>
   phrase`For a renamed location, use ${askForSameLocation(name)}.`;
@@ -98,12 +99,12 @@ export class ImportLocations {
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     const name = comparableText(given);
+    const nameProblem = textProblem(name) ?? newTextProblem(name);
+    if (nameProblem !== undefined) return finding.invalidLocation`The location ${{ name }} ${nameProblem}.`;
     if (!this.#mayAdd) {
       if (this.unknownNames.size < importLimits.listLengthMax) this.unknownNames.add(name);
       return this.notFoundProblem(name, phrase`${advice} ${renamingAdvice(name)}`);
     }
-    const nameProblem = textProblem(name) ?? newTextProblem(name);
-    if (nameProblem !== undefined) return finding.invalidLocation`The location ${{ name }} ${nameProblem}.`;
     if (this.#byName.size === requestLimits.locationsMax)
       return finding.invalidLocation`The location ${{ name }} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
     this.added.push({ name, sells });
@@ -144,13 +145,16 @@ export class ImportLocations {
 
   /**
    * Asks about each added location that the user has not called new. A market's first locations need no answer, unless
-   * they `mayMeanDefault`, because they can then be mistaken for nothing.
+   * the file has known items, whose units at `default` they may mean.
    */
-  questions(mayMeanDefault: boolean, mayNameBins: boolean): Finding[] {
-    if (!mayMeanDefault && !this.hasNonDefaultLocations) return [];
-    const advice = mayNameBins
-      ? phrase` If all rows name bins of one location, use ${jobRemedy("count")} with ${columnRemedy("location", "")}.`
-      : "";
+  questions({ shop, columns, perLocationColumns }: ItemFile, hasKnownItems: boolean): Finding[] {
+    const coversDefault =
+      shop?.listsAllLocations || perLocationColumns.some(({ name }) => name === defaultLocation);
+    if ((coversDefault || !hasKnownItems) && !this.hasNonDefaultLocations) return [];
+    const advice =
+      columns.has("location") && !shop
+        ? phrase` If all rows name bins of one location, use ${jobRemedy("count")} with ${columnRemedy("location", "")}.`
+        : "";
     return this.added.flatMap(({ name }) => {
       if (this.#confirmedNames.has(nameKey(name))) return [];
       this.unknownNames.add(name);

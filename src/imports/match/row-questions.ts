@@ -46,7 +46,7 @@ export class RowQuestions {
       const otherLines = `${others.length === 1 ? "line" : "lines"} ${others.slice(0, listedLinesMax).join(", ")}${more}`;
       const choices = Object.entries(labels).map(([value, label]) => ({ answer: `${id}=${value}`, label }));
       const all = others.length > 0 ? phrase`${words} Your answer also holds for ${otherLines}.` : words;
-      return new Finding(code, all, { line, choices });
+      return new Finding(code, all, { line, ...(choices.length > 0 && { choices }) });
     });
     this.#open.clear();
     return questions;

@@ -1,72 +1,156 @@
 /**
- * Works out how many units to add at one location, so that an item's stock there matches a counted quantity.
+ * Works out how many units to add, so that an item's stock matches a count.
  *
- * Say 10 mugs lie on the shelf: they are *on hand*. 3 of them are *reserved*: either `held` for a buyer, or `committed`
- * (sold and not yet shipped). The other 7 are *free*, and are the stock's `quantity`. What a count of 12 does depends
- * on the `QuantityMeaning` of its column:
- * - `onHand`: 12 lie on the shelf, so 2 are added.
- * - `available`: 12 can be bought, so 5 are added.
- * - `exported`: the heading is that of Bazaar's own export, which means the free units. But the user may have typed in
- *   the units on the shelf, so a number above 7 is refused as ambiguous.
+ * Say 10 mugs are *on hand*. 3 of them are *reserved*: held for a buyer, or committed (sold and not yet shipped). The
+ * other 7 are *free*, and are the stock's `quantity`. A count of 12 adds 2 units, or 5 if its heading means "available".
  */
 
-import { defaultLocation, type LocationStock, onHand } from "../../market/items/item-stock.ts";
-import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
-import type { QuantityMeaning } from "../interpret/columns/quantity-meaning.ts";
+import { defaultLocation, onHand, stockAt, stockByLocation } from "../../market/items/item-stock.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { askForLocation } from "../findings/remedies.ts";
+import { type ItemFileRow, lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
+import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
+import type { StockDelta } from "./item-change.ts";
+import type { PlanContext } from "./plan-context.ts";
+import { describeStock } from "./stock-limits.ts";
 
-export interface CountedStock {
-  readonly counted: number;
-  readonly meaning: QuantityMeaning;
-  /** The sold but unshipped units that the exporting shop has deducted from `counted`. */
+/** One quantity of a row. */
+export interface Count {
+  readonly line: number;
+  readonly location: string;
+  readonly quantity: number;
+  /** Whether the location is `default` only because the row names none. */
+  readonly lacksLocation: boolean;
+  /** A shelf within the location. Empty if the row names none. */
+  readonly bin: string;
+  /** The sold but unshipped units that the exporting shop has deducted from `quantity`. */
   readonly deductedByShop: number;
-  readonly current: LocationStock;
-  /** Names the item and the location, for a message. */
-  readonly itemAtLocation: Phrase;
+  readonly onHandAtExport: number | undefined;
 }
 
+export const countsOf = (row: ItemFileRow): Count[] =>
+  rowQuantities(row).map(({ location, quantity }) => ({
+    line: row.line,
+    location,
+    quantity,
+    lacksLocation: location === defaultLocation && lacksLocation(row),
+    bin: row.bin ?? "",
+    deductedByShop: row.unitsDeductedByShop?.find((at) => at.location === location)?.quantity ?? 0,
+    onHandAtExport: row.onHandAtExport,
+  }));
+
+export const isOwnCountSheet = ({ file }: PlanContext): boolean =>
+  file.columns.has("location") && isCountSheet(file.table.header.headings);
+
+/** Beside a column such as `quantity @ north`, a plain `quantity` means the location `default`. */
+export const requiresLocation = ({ location, file }: PlanContext): boolean =>
+  location === undefined && file.perLocationColumns.length === 0;
+
 /**
- * Returns the free units to add, which may be negative. Returns a finding if the count conflicts with reserved units.
+ * `counts` has at most one count for each location. `unstocked` are the locations of which the file says "not stocked",
+ * and which lose only their free units. Returns undefined if the item waits for the user's answer.
  */
-export function deltaToReachCount(stock: CountedStock): number | Finding {
-  const { counted: quantity, meaning, deductedByShop, current, itemAtLocation } = stock;
-  const { held, committed = 0, location } = current;
-  const reserved = onHand(current) - current.quantity;
-  if (meaning === "exported" && reserved > 0 && quantity > current.quantity)
-    return finding.reservedUnits`For ${itemAtLocation}, ${{ reserved }} units are held or sold and not yet shipped, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
-  if (meaning !== "onHand") return quantity - current.quantity;
-  // The exporting shop may have deducted its committed units from the file's quantity. If the market has committed
-  // those units too, they are added back here, or else they would be deducted twice. For example, the file says 7, the
-  // shop has deducted 3, and the market has 2 committed. The units on hand are then taken to be 7 + 2.
-  const counted = quantity + Math.min(deductedByShop, committed);
-  if (counted >= reserved) return counted - onHand(current);
-  // The count is too low. Holds get their own advice if they alone exceed it. That advice needs all held units to lie
-  // here, which is not so if staff have moved some to another location: `reserved` then counts them at that location.
-  const areHeldUnitsHere = held <= reserved;
-  if (counted < held && areHeldUnitsHere)
-    return finding.reservedUnits`For ${itemAtLocation}, ${{ held }} units are held for customers, so the counted quantity of ${{ counted }} is too low. Count again, or release holds first.`;
-  return finding.reservedUnits`For ${itemAtLocation}, ${{ reserved }} units are held or sold and not yet shipped, so the counted quantity of ${{ counted }} is too low. Include those units in the count, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with ${asMissingAt(location)}.`;
+export function countedDeltas(
+  item: ItemRow,
+  counts: readonly Count[],
+  unstocked: readonly string[],
+  context: PlanContext,
+): StockDelta[] | Finding | undefined {
+  if (waitsForLocation(item, counts, context)) return undefined;
+  const deltas = uncountedDeltas(item, counts, context);
+  if (deltas instanceof Finding) return deltas;
+  for (const count of counts) {
+    const delta = deltaToReach(count, item, context);
+    if (delta instanceof Finding) return delta;
+    deltas.push({ location: count.location, delta });
+  }
+  for (const location of unstocked)
+    if (!deltas.some((one) => one.location === location))
+      deltas.push({ location, delta: -stockAt(item, location).quantity });
+  return deltas;
 }
 
-/**
- * With reserved units, it matters whether the user meant free units or units on hand. Misread free units would lower
- * the stock, and misread units on hand would put the reserved units on sale again. Returns a warning in these cases.
- */
-export function meaningWarning({ meaning, current }: CountedStock, delta: number): Finding | undefined {
-  const hasReservedUnits = onHand(current) > current.quantity;
-  if (!hasReservedUnits) return undefined;
-  if (meaning !== "onHand") return readAsAvailableWarning;
-  return delta < 0 ? readAsOnHandWarning : undefined;
+/** A count without a location would go to `default`, although the market may have the same units elsewhere. */
+function waitsForLocation(item: ItemRow, counts: readonly Count[], context: PlanContext): boolean {
+  const count = counts.find((one) => one.lacksLocation);
+  if (count === undefined || !requiresLocation(context)) return false;
+  const stocks = stockByLocation(item);
+  const withUnits = stocks.filter((stock) => onHand(stock) > 0).map(({ location }) => location);
+  // A sold-out item still belongs where it was stocked, and the next count there would double it.
+  const former = stocks.map(({ location }) => location).filter((name) => name !== defaultLocation);
+  const stocked = withUnits.length > 0 ? withUnits : former;
+  for (const location of stocked) context.possibleLocations.add(location);
+  const isElsewhere = stocked.some((name) => name !== defaultLocation);
+  const refills = count.quantity > 0 && !withUnits.includes(defaultLocation);
+  if (!isElsewhere || !(refills || (counts.length === 1 && withUnits.length > 0))) return false;
+  context.questions.ask("location", count.line, {}, () => {
+    const problem = phrase`${{ item: item.name }} is stocked at ${{ locations: stocked }}, and the row names no location.`;
+    // People copy an example, and it applies to every row. So there is one only if it can inflate no item's stock.
+    const [only, second] = context.possibleLocations;
+    return only && !second
+      ? finding.missingLocation`${problem} Say where you counted, ${askForLocation(only)}.`
+      : finding.missingLocation`${problem} Give each location's count a row, with a column "location". Only if the whole file counts one location, name it ${askForLocation()}.`;
+  });
+  return true;
 }
 
-const readAsOnHandWarning = finding.stockMeaning`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
-const readAsAvailableWarning = finding.stockMeaning`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;
+/** Empties `default` if a shop lists the item's entire stock by store. Warns of any other units that the count omits. */
+function uncountedDeltas(
+  item: ItemRow,
+  counts: readonly Count[],
+  { file }: PlanContext,
+): StockDelta[] | Finding {
+  const [first] = counts;
+  if (first === undefined) return [];
+  const warn = (warning: Finding): void => file.rowWarnings.add(first.line, warning);
+  const atDefault = stockAt(item, defaultLocation);
+  if (counts.some(({ location }) => location === defaultLocation)) {
+    if (counts.length === 1 && onHand(item) > onHand(atDefault)) warn(keptElsewhereWarning);
+    return [];
+  }
+  if (onHand(atDefault) === 0) return [];
+  warn(file.shop?.listsAllLocations ? replacedDefaultWarning : keptAtDefaultWarning);
+  if (!file.shop?.listsAllLocations) return [];
+  const reserved = onHand(atDefault) - atDefault.quantity;
+  if (reserved === 0) return [{ location: defaultLocation, delta: -atDefault.quantity }];
+  return finding.reservedUnits`For ${{ item: item.name }}, ${{ reserved }} units are held or committed at "default", and the stores' quantities would count them again. Import the file when these holds have ended, and these orders are shipped.`;
+}
 
-/**
- * A phrase that tells the user how to record units as missing when returning an order's units. On the command line, it
- * names the fields of the return request. In the browser (`text`), it names the choice in the back office's form. That
- * choice is labeled "write them off" if the market has only one location.
- */
+function deltaToReach(count: Count, item: ItemRow, context: PlanContext): number | Finding {
+  const { file, locations, job } = context;
+  const { line, location, quantity } = count;
+  const stock = stockAt(item, location);
+  const reserved = onHand(stock) - stock.quantity;
+  // The exporting shop may have deducted units that this market has committed too. They must not be deducted twice.
+  const counted = quantity + Math.min(count.deductedByShop, stock.committed ?? 0);
+  if (reserved === 0) return quantity - stock.quantity;
+  const spelling = file.perLocationColumns.find(({ name }) => locations.find(name)?.name === location)?.name;
+  const meaning = file.quantityMeaningAt(spelling ?? location);
+  const subject = phrase`For ${describeStock(item, location)}, ${{ reserved }} units are held or sold and not yet shipped`;
+  if (meaning === "onHand" || (meaning === "exported" && job.kind === "count")) {
+    if (counted < onHand(stock) && !isOwnCountSheet(context)) file.rowWarnings.add(line, onHandWarning);
+    if (counted >= reserved) return counted - onHand(stock);
+    const advice = stock.committed
+      ? phrase`release holds, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with ${asMissingAt(location)}`
+      : "or release holds first";
+    return finding.reservedUnits`${subject}, so the counted quantity of ${{ counted }} is too low. Include those units in the count, ${advice}.`;
+  }
+  // The heading of Bazaar's export means the free units, but the user may have typed in those on the shelf.
+  if (meaning === "exported" && quantity > stock.quantity)
+    return finding.reservedUnits`${subject}, and an export's quantity leaves them out. If your ${{ quantity }} include them, replace "quantity" in the heading by "on hand", and otherwise by "available".`;
+  if (quantity !== stock.quantity) file.rowWarnings.add(line, availableWarning);
+  return quantity - stock.quantity;
+}
+
+/** The back office's choice has another label if the market has only one location. */
 const asMissingAt = (location: string): Phrase => ({
   ...phrase`"restock": false and "missingAt": ${{ location }}`,
   text: `the choice “no: they are missing at ${location}”${location === defaultLocation ? " or, if there is none, “no: write them off”" : ""}`,
 });
+
+const keptElsewhereWarning = finding.stockMeaning`The quantity replaces only the stock at "default". The item keeps its units at other locations.`;
+const keptAtDefaultWarning = finding.stockMeaning`The item also keeps its units at "default", for which the file has no quantity.`;
+const replacedDefaultWarning = finding.stockMeaning`The stores' quantities replace the units that the item had at "default".`;
+const onHandWarning = finding.stockMeaning`The quantity is read as the units on hand, so held and committed units are deducted. If it is what can be bought, name its column "available".`;
+const availableWarning = finding.stockMeaning`The quantity is read as what can be bought, besides the held and committed units. If it includes them, name its column "on hand".`;

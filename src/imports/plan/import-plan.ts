@@ -1,317 +1,256 @@
 /**
- * Works out what a file of items would change in the market, without changing anything yet. For example, the market
- * has a mug for 8.00 and a cup for 5.00:
- *
- *   row            result
- *   Mug,  9.00     a change: the price goes from 8.00 to 9.00
- *   Cup,  5.00     nothing to do
- *   Bowl, 7.00     a change: a new item
- *   Vase, cheap    a *finding*: an error, question or warning for the user
- *
- * A delivery or a count may have several rows for one item, so its rows go to a *tally*. After the last row, the tally
- * gives one change for each item: the delivered rows `Mug, 3` and `Mug, 2` become "add 5 mugs".
+ * Works out what a file of items would change in the market, without changing anything yet. It matches the rows in
+ * batches, and gives each to its job's planner: `planEdit` returns a row's change at once, and the `StockTally` of a
+ * delivery or a count returns one change for each item after the last row.
  */
 
 import { setImmediate } from "node:timers/promises";
-import type { ItemSource } from "../../features/imports/sources.ts";
-import type { ItemId } from "../../lib/units.ts";
-import { defaultLocation } from "../../market/items/item-stock.ts";
-import { Finding, finding } from "../findings/finding.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { Finding, finding, phrase } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
+import { isReceiveOrCount, replacesStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
+import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { lookUpCandidates } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
 import { NewItems } from "../match/new-items.ts";
-import { isSameName, type MatchOutcome, type RowMatch } from "../match/row-match.ts";
+import type { MatchOutcome, RowMatch } from "../match/row-match.ts";
 import { RowMatcher } from "../match/row-matcher.ts";
 import { RowQuestions } from "../match/row-questions.ts";
-import { ChangeWriter, type PlannedChange } from "./change-writer.ts";
-import {
-  type ComparisonContext,
-  contextFromHeadings,
-  type ExistingItemDifference,
-  type ItemDifference,
-} from "./comparison.ts";
-import { CountTally, hasCount } from "./count-tally.ts";
-import { DeliveryTally } from "./delivery-tally.ts";
-import { fileQuestions, fileWarnings, type RowSurvey } from "./file-findings.ts";
-import { compareWithMatch } from "./item-comparison.ts";
-import { PlanReport } from "./plan-report.ts";
-import { SeenItems } from "./repeated-rows.ts";
-import { rowSaleWarnings, unshippedOrdersWarning } from "./sale-warnings.ts";
+import { ChangePreview } from "./change-preview.ts";
+import { ChangeWriter } from "./change-writer.ts";
+import { isOwnCountSheet } from "./counted-stock.ts";
+import type { ItemChange } from "./item-change.ts";
+import { keepsStock, planEdit, unknownItemProblem } from "./item-comparison.ts";
+import { saleDatesProblem } from "./item-terms.ts";
+import type { PlanContext, PlanOptions } from "./plan-context.ts";
+import { warnOfSaleChanges } from "./sale-warnings.ts";
+import { SeenChanges } from "./seen-changes.ts";
+import { hasCount, StockTally } from "./stock-tally.ts";
+import { newSkuProblem, otherNameFinding } from "./texts-and-price.ts";
 
-export interface PlanOptions
-  extends Pick<
-    ComparisonContext,
-    "job" | "market" | "maxStock" | "decimals" | "skipUnknown" | "requiresLocation"
-  > {
-  /** The maximum number of items in the market. */
-  readonly itemsMax: number;
-  /** Whether the user has said that the rows which match no item are new items. */
-  readonly areItemsNew?: boolean;
-  /** Set for a delivery or a count. */
-  readonly tally?: DeliveryTally | CountTally | undefined;
-}
+/** Undefined if there is nothing to record, at least not yet. */
+type Outcome = ItemChange | Finding | undefined;
 
-/** A bin is a shelf of a location. If a count leaves out a shelf, the item loses the units on that shelf. */
-const binsWarning = finding.stockMeaning`A count replaces all of an item's bins at that location.`;
-const bundleDeliveryWarning = finding.stockMeaning`Only the bundle's own stock rises, and not that of the items that it uses.`;
-
-const listedUnitsMax = 10;
-
-/** Call `compare` once. Then read `findings`, `writer`, and the inherited `totals` and lists of changes. */
-export class ImportPlan extends PlanReport {
+/** Call `compare` once, and then read the public fields. */
+export class ImportPlan {
   readonly findings = new FindingList();
-  /** Encodes the changes and keeps them in memory, for the caller to submit. */
+  /** The numbers of rows by outcome. `keptStocks` counts the rows whose differing quantity was ignored. */
+  readonly totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
+  /** The rows that were skipped because they match no item. `rows` has only the first ones. */
+  readonly skippedUnknown = { count: 0, rows: [] as Pick<ItemFileRow, "line" | "name" | "sku">[] };
+  readonly preview = new ChangePreview();
   readonly writer: ChangeWriter;
   /** Whether the file changes an item that a row has found only by its name and options. */
   changesItemByName = false;
-  readonly #file: ItemFile;
-  readonly #context: ComparisonContext & PlanOptions;
+  readonly #context: PlanContext;
   readonly #lookup: MarketLookup;
-  readonly #locations: ImportLocations;
-  readonly #questions: RowQuestions;
   readonly #matcher: RowMatcher;
-  readonly #seenItems = new SeenItems();
+  readonly #tally: StockTally | undefined;
+  readonly #seen = new SeenChanges();
   readonly #newItems = new NewItems();
-  /** The rows' units of measure that differ from those of their items. */
-  readonly #otherUnits = new Set<string>();
-  readonly #matchedByName = new Set<ItemId>();
-  readonly #survey: RowSurvey = {
-    hasQuantities: false,
-    hasRowsOfOtherMarket: false,
-    newWithoutQuantity: 0,
-    priceChanges: [],
-  };
-  #hasExistingItems = false;
+  readonly #matchedByName = new Set<number>();
+  readonly #unwritten: ItemChange[] = [];
+  readonly #survey = { hasCounts: false, hasKnownItems: false, isForeignExport: false, withoutQuantity: 0 };
   #batchSize: number = importLimits.rowsPerBatch;
 
   constructor(file: ItemFile, options: PlanOptions, lookup: MarketLookup, locations = new ImportLocations()) {
-    super();
-    // Beside a column such as `quantity @ north`, a plain `Qty` means the location `default`.
-    const requiresLocation = options.requiresLocation === true && file.perLocationColumns.length === 0;
-    this.#file = file;
-    this.#context = { ...options, ...contextFromHeadings(file, locations), requiresLocation };
+    const { job, market } = options;
+    const [questions, findings] = [new RowQuestions(job.answers), this.findings];
+    this.#context = { ...options, file, locations, questions, findings, possibleLocations: new Set() };
     this.#lookup = lookup;
-    this.#locations = locations;
-    this.#questions = new RowQuestions(options.job.answers);
-    this.#matcher = new RowMatcher(file, options.job, options.market, this.#questions);
-    this.writer = new ChangeWriter(lookup, locations, this.findings);
+    this.#matcher = new RowMatcher(file, job, market, questions);
+    this.#tally = isReceiveOrCount(job) ? new StockTally(this.#context) : undefined;
+    this.writer = new ChangeWriter(lookup, this.#context);
   }
 
   async compare(): Promise<void> {
-    const [file, { findings, totals }] = [this.#file, this];
-    const { tally, job, decimals, isCountSheet } = this.#context;
+    const { file, locations, findings, delivery } = this.#context;
     for (const column of file.perLocationColumns) {
-      const location = this.#locations.findOrAdd(column);
+      const location = locations.findOrAdd(column);
       if (location instanceof Finding) findings.add(location);
     }
-    const hasComparedAll = findings.problemCount === 0 && (await this.#compareAllRows());
-    if (hasComparedAll) await this.#finish();
-    // A file that differs from the earlier delivery may only lack the answers that were given then.
-    const needsAnswers =
-      !this.#isRepeatedDelivery || (tally instanceof DeliveryTally && tally.differsFromEarlier);
-    findings.addUrgent([
-      ...(tally instanceof CountTally && !isCountSheet ? [binsWarning] : []),
-      ...(hasComparedAll && needsAnswers
-        ? fileQuestions(file, this.#survey, this.#hasExistingItems, decimals)
-        : []),
-      ...fileWarnings(file, job, this.#survey, totals, findings.problemCount),
-      ...file.rowWarnings.warnings(),
-    ]);
+    if (findings.problemCount === 0 && (await this.#planRows())) {
+      await this.#finish();
+      // A file that differs from the earlier delivery of its name may only lack the answers that were given then.
+      const questions = !delivery?.earlier || delivery.differsFromEarlier ? file.questions() : [];
+      // A file without any known item can be neither a delivery nor a count.
+      findings.addUrgent(questions.filter(({ code }) => code !== "other-job" || this.#survey.hasKnownItems));
+    }
+    findings.addUrgent([...this.#fileWarnings(), ...file.rowWarnings.warnings()]);
   }
 
-  /** Works in batches, to look up many rows' items at once. Stops and returns false if the file adds too many items. */
-  async #compareAllRows(): Promise<boolean> {
-    const { itemsMax, tally } = this.#context;
+  /** Stops and returns false if the file adds too many items. */
+  async #planRows(): Promise<boolean> {
+    const { file, findings, itemsMax, delivery } = this.#context;
     const batch: ItemFileRow[] = [];
     let rowsRead = 0;
-    for await (const row of this.#file.rows) {
+    for await (const row of file.rows) {
       if (++rowsRead % importLimits.rowsPerBatch === 0) await setImmediate();
-      if (row instanceof Finding) this.findings.add(row);
+      if (row instanceof Finding) findings.add(row);
       else if ("isSkipped" in row) this.totals.skipped++;
       else {
-        if (tally instanceof DeliveryTally) tally.addListedRow(row);
+        delivery?.addListedRow(row);
         // A row with an unreadable cell may only seem to have no units.
-        if (tally?.needsMatching(row) === false && !row.unreadableCell) this.#skip(row, "it has no units");
-        else if (!this.#isRepeatedDelivery) batch.push(row);
+        if (this.#tally?.needsItem(row) === false && !row.unreadableCell) this.#skip(row, "it has no units");
+        // A delivery whose name the market knows is not matched, because its items may have been renamed since.
+        else if (!delivery?.earlier) batch.push(row);
       }
       if (batch.length < this.#batchSize) continue;
-      await this.#compareBatch(batch.splice(0));
-      if (this.totals.added > itemsMax) {
-        this.findings.add(
-          finding.tooLarge`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
-        );
-        return false;
-      }
+      await this.#planBatch(batch.splice(0));
+      if (this.totals.added <= itemsMax) continue;
+      findings.add(
+        finding.tooLarge`The file adds more than ${{ itemsMax }} items, which is more than a market can have. The rest was not read.`,
+      );
+      return false;
     }
-    await this.#compareBatch(batch);
+    await this.#planBatch(batch);
     const deferred = this.#matcher.shop.takeDeferred();
-    while (deferred.length > 0) await this.#compareBatch(deferred.splice(0, importLimits.rowsPerBatch));
+    while (deferred.length > 0) await this.#planBatch(deferred.splice(0, importLimits.rowsPerBatch));
     return true;
   }
 
-  async #compareBatch(batch: readonly ItemFileRow[]): Promise<void> {
+  async #planBatch(batch: readonly ItemFileRow[]): Promise<void> {
+    const { file, locations, findings } = this.#context;
     const rows = batch.flatMap((row) => {
-      const resolved = this.#locations.resolve(row, this.#file.columns.has("location"));
-      return resolved instanceof Finding ? (this.findings.add(resolved.at(row.line)) ?? []) : resolved;
+      const resolved = locations.resolve(row, file.columns.has("location"));
+      return resolved instanceof Finding ? (findings.add(resolved.at(row.line)) ?? []) : resolved;
     });
-    // `write` also encodes the locations that the file has added, so it is called even without rows.
-    if (rows.length === 0) return await this.writer.write([]);
+    if (rows.length === 0) return;
     const candidates = await lookUpCandidates(rows, this.#lookup);
     // Batches grow to the size of the largest product, so that its variants are not fetched for many small batches.
     this.#batchSize = Math.max(importLimits.rowsPerBatch, candidates.largestProductSize());
-    const changes: PlannedChange[] = [];
     for (const [i, row] of rows.entries()) {
-      // A row with options may be compared with every variant of its product.
       const pace = row.optionColumnsIdentity ? importLimits.slowRowsBetweenYields : importLimits.rowsPerBatch;
       if ((i + 1) % pace === 0) await setImmediate();
-      const planned = this.#recordOutcome(row, this.#matcher.match(row, candidates));
-      if (planned !== undefined) changes.push(planned);
+      this.#record(this.#planRow(row, this.#matcher.match(row, candidates)), row.line);
     }
-    await this.writer.write(changes);
+    await this.writer.write(this.#unwritten.splice(0));
   }
 
-  /** Returns the change to write now, if the row has one. */
-  #recordOutcome(row: ItemFileRow, match: MatchOutcome): PlannedChange | undefined {
-    const { line, unreadableCell, exported } = row;
-    const { tally, market } = this.#context;
-    this.#survey.hasQuantities ||= hasCount(row);
-    if (exported && !exported.isFrom(market)) this.#survey.hasRowsOfOtherMarket = true;
-    if (match instanceof Finding) return this.findings.add(match.at(line));
+  /** `given` is the row as it was before matching. */
+  #planRow(given: ItemFileRow, match: MatchOutcome): Outcome {
+    const [context, survey, tally] = [this.#context, this.#survey, this.#tally];
+    survey.hasCounts ||= hasCount(given);
+    survey.isForeignExport ||= given.exported?.isFrom(context.market) === false;
+    if (match instanceof Finding) return match;
     if (match === "waits") return undefined;
-    if (match === "skipped") return this.#skip(row, "it is a product, whose variants are the items");
-    this.#hasExistingItems ||= match.item !== undefined;
-    const compared = compareWithMatch(row, match, this.#context);
-    if (unreadableCell && compared !== "unknown") return this.findings.add(unreadableCell);
-    if (tally instanceof CountTally && !hasCount(row) && !unreadableCell) {
-      // The tally refuses a count that covers only some of an item's bins.
-      if (match.item) tally.addMatchedRow(row, match.item);
+    if (match === "skipped") return this.#skip(given, "it is a product, whose variants are the items");
+    const { row, item, source } = match;
+    survey.hasKnownItems ||= item !== undefined;
+    if (tally && !hasCount(row) && !row.unreadableCell) {
+      if (item) tally.add(row, item);
       return this.#skip(row, "it has no count");
     }
-    if (compared instanceof Finding) return this.findings.add(compared.at(line));
-    if (compared === "unknown") return this.addSkippedUnknown(row);
-    if (compared === "no price") return this.#skip(row, "it has no price");
-    if (compared.kind === "added") this.#newItems.add(match.row);
-    else if (!hasKeyOf(row, match)) this.#matchedByName.add(compared.item.id);
-    if (tally !== undefined && compared.kind !== "added") return this.#addToTally(row, compared);
-    return this.#recordDifference(row, compared, match.source);
+    // A sku that a spreadsheet has damaged may belong to an existing item, so its row is never skipped.
+    if (!item && context.skipUnknown) return newSkuProblem(row, item) ?? this.#skipUnknown(given);
+    const problem = row.unreadableCell ?? quantityProblem(row) ?? saleDatesProblem(given, item?.terms);
+    if (problem !== undefined) return problem;
+    if (item) {
+      const otherName = otherNameFinding(row, item, context.file);
+      if (otherName?.code === "sku-conflict") return otherName;
+      this.findings.add(otherName?.at(row.line));
+      if (!hasKeyOf(given, match)) this.#matchedByName.add(item.id);
+      if (tally) return newSkuProblem(row, item) ?? void tally.add(row, item);
+      if (keepsStock(row, item, context)) this.totals.keptStocks++;
+    } else {
+      const { shop, columns, groupsRowsIntoProducts } = context.file;
+      if (tally || shop?.listsOnlyStock) return newSkuProblem(row, item) ?? addsNoItemProblem(row, context);
+      if (groupsRowsIntoProducts && row.priceMinor === undefined && columns.has("price"))
+        return this.#skip(row, "it has no price");
+    }
+    const change = planEdit(match, context);
+    if (change === undefined || change instanceof Finding) return change;
+    const hasUnits = rowQuantities(row).length > 0;
+    if (change.kind === "added") this.#newItems.add(row);
+    if (change.kind === "added" && !change.item.hasNoStock && !hasUnits) survey.withoutQuantity++;
+    return this.#seen.add(source ? { ...change, source } : change, hasUnits);
   }
 
-  #recordChange(line: number, difference: ItemDifference): void {
-    this.changesItemByName ||= difference.kind !== "added" && this.#matchedByName.has(difference.item.id);
-    this.addChange(line, difference);
+  #record(outcome: Outcome, line?: number): undefined {
+    if (outcome === undefined) return;
+    if (outcome instanceof Finding) return this.findings.add(outcome.at(outcome.details.line ?? line));
+    const { delivery, locations } = this.#context;
+    const problem = outcome.kind === "added" || delivery ? undefined : locations.aliasProblem(outcome.item);
+    if (problem !== undefined) return this.findings.add(problem.at(outcome.line));
+    this.totals[outcome.kind]++;
+    if (outcome.kind !== "unchanged" || outcome.source) this.#unwritten.push(outcome);
+    if (outcome.kind === "unchanged") return;
+    this.changesItemByName ||= outcome.kind === "changed" && this.#matchedByName.has(outcome.item.id);
+    this.preview.add(outcome);
+    warnOfSaleChanges(outcome, this.#context);
   }
 
   #skip({ line }: ItemFileRow, reason: string): undefined {
-    this.#file.rowWarnings.add(line, finding.skippedRow`The row is skipped, because ${reason}.`);
+    this.#context.file.rowWarnings.add(line, finding.skippedRow`The row is skipped, because ${reason}.`);
     this.totals.skipped++;
   }
 
-  #addToTally(row: ItemFileRow, { item, warning }: ExistingItemDifference): undefined {
-    const { tally } = this.#context;
-    const { line, unitOfMeasure: unit } = row;
-    this.findings.add(tally?.addMatchedRow(row, item)?.at(line));
-    this.findings.add(warning?.at(line));
-    if (tally instanceof DeliveryTally && item.links?.uses)
-      this.#file.rowWarnings.add(line, bundleDeliveryWarning);
-    if (unit === undefined || isSameName(unit, item.terms?.unit)) return;
-    if (this.#otherUnits.size < listedUnitsMax) this.#otherUnits.add(unit);
-    this.#questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
-      return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...this.#otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
-    });
-  }
-
-  /** Records an accepted row, or a count's sum for one item. Returns the change to write, if there is one. */
-  #recordDifference(
-    row: ItemFileRow,
-    difference: ItemDifference,
-    source?: ItemSource,
-  ): PlannedChange | undefined {
-    const { line } = row;
-    const isNew = difference.kind === "added";
-    const conflict =
-      this.#seenItems.add(row, difference) ??
-      (isNew ? undefined : this.#locations.aliasProblem(difference.item));
-    if (conflict) return this.findings.add(conflict.at(line));
-    this.totals[difference.kind]++;
-    if (!isNew) {
-      const { item, edit, warning, sharedWarning } = difference;
-      this.findings.add(warning?.at(line));
-      if (sharedWarning) this.#file.rowWarnings.add(line, sharedWarning);
-      if (edit.priceMinor !== undefined)
-        this.#survey.priceChanges.push({ name: item.name, from: item.priceMinor, to: edit.priceMinor });
-      if (difference.isQuantityIgnored) this.totals.keptStocks++;
-    } else if (!difference.item.hasNoStock && rowQuantities(row).length === 0)
-      this.#survey.newWithoutQuantity++;
-    this.findings.add(unshippedOrdersWarning(difference)?.at(line));
-    for (const warning of rowSaleWarnings(difference)) this.#file.rowWarnings.add(line, warning);
-
-    // An unchanged item is written only to store its source.
-    if (difference.kind === "unchanged") return source && { line, source, difference };
-    this.#recordChange(line, difference);
-    const { links } = difference;
-    const product = links.product && this.writer.linkResolver.joinProduct(links.product);
-    if (product instanceof Finding) return this.findings.add(product.at(line));
-    return {
-      line,
-      source,
-      difference: product ? { ...difference, links: { ...links, product } } : difference,
-    };
+  #skipUnknown({ line, name, sku }: ItemFileRow): undefined {
+    if (++this.skippedUnknown.count <= importLimits.listedUnknownRowsMax)
+      this.skippedUnknown.rows.push({ line, ...(name && { name }), ...(sku && { sku }) });
+    this.totals.skipped++;
   }
 
   /** Plans the changes and asks the questions that need all rows. */
   async #finish(): Promise<void> {
-    const { findings, writer } = this;
-    const { tally, areItemsNew } = this.#context;
+    const { file, locations, questions, findings, areItemsNew, delivery } = this.#context;
     for (const edit of this.#matcher.shop.editsOfOmittedVariants())
-      writer.writeAtEnd(this.#recordOutcome(edit.row, edit));
-    findings.addUrgent(this.#questions.take());
+      this.#record(this.#planRow(edit.row, edit), edit.row.line);
+    findings.addUrgent(questions.take());
     // A refused row would make its item seem omitted, and a count's sum too low.
     const areAllMatched = findings.problemCount === 0;
-    const { shop, columns, perLocationColumns } = this.#file;
-    const coversDefault =
-      shop?.listsAllLocations || perLocationColumns.some(({ name }) => name === defaultLocation);
-    const mayNameBins = columns.has("location") && !shop;
-    findings.addUrgent(this.#locations.questions(this.#hasExistingItems && !coversDefault, mayNameBins));
+    findings.addUrgent(locations.questions(file, this.#survey.hasKnownItems));
     if (areAllMatched && !areItemsNew)
-      findings.add(await this.#newItems.question((id) => this.#seenItems.has(id as ItemId), this.#lookup));
-    if (areAllMatched && tally instanceof CountTally) await this.#planCount(tally);
-    if (tally instanceof DeliveryTally && !this.#isRepeatedDelivery) this.#planDelivery(tally);
-    await writer.finish();
-  }
-
-  async #planCount(tally: CountTally): Promise<void> {
+      findings.add(await this.#newItems.question((id) => this.#seen.hasItem(id), this.#lookup));
     let steps = 0;
-    for (const counted of tally.changes(this.#context, this.#questions)) {
-      if (++steps % importLimits.slowRowsBetweenYields === 0) await setImmediate();
-      if (counted instanceof Finding) this.findings.add(counted);
-      else if (counted !== "waits")
-        this.writer.writeAtEnd(this.#recordDifference(counted.row, counted.difference));
+    for (const outcome of ((areAllMatched || delivery) && this.#tally?.changes()) || []) {
+      this.#record(outcome);
+      if (++steps % importLimits.slowRowsBetweenYields > 0) continue;
+      await this.writer.write(this.#unwritten.splice(0));
+      await setImmediate();
     }
-    this.findings.addUrgent(this.#questions.take());
-  }
-
-  #planDelivery(delivery: DeliveryTally): void {
-    for (const planned of delivery.changes()) {
-      this.totals.changed++;
-      this.#recordChange(planned.line, planned.difference);
-      this.writer.writeAtEnd(planned);
-    }
-    if (this.totals.changed === 0 && this.findings.problemCount === 0)
-      this.findings.add(
+    findings.addUrgent(questions.take());
+    if (delivery && !delivery.earlier && this.totals.changed + findings.problemCount === 0)
+      findings.add(
         finding.unknownItem`The delivery has no units of a known item. Check its skus and quantities.`,
       );
+    await this.writer.write(this.#unwritten.splice(0));
+    await this.writer.finish();
   }
 
-  /** A delivery whose name the market knows is not matched, because its items may have been renamed since. */
-  get #isRepeatedDelivery(): boolean {
-    const { tally } = this.#context;
-    return tally instanceof DeliveryTally && tally.earlier !== undefined;
+  *#fileWarnings(): Iterable<Finding> {
+    const { file, job, findings } = this.#context;
+    const { hasCounts, isForeignExport, withoutQuantity: count } = this.#survey;
+    if (job.kind === "count" && !isOwnCountSheet(this.#context))
+      yield finding.stockMeaning`A count replaces all of an item's bins at that location.`;
+    yield* file.warnings();
+    if (replacesStock(job) && !hasCounts && findings.problemCount === 0)
+      yield finding.stockMeaning`No stock is replaced, because no row has a quantity.`;
+    if (isForeignExport && this.totals.changed > 0)
+      yield finding.foreignExport`The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.`;
+    if (count === 0) return;
+    const hasColumn = file.columns.has("quantity") || file.perLocationColumns.length > 0;
+    const cause = hasColumn ? "the quantity is empty" : "no column of quantities was found in the file";
+    const mayHaveColumn = !hasColumn && file.ignoredColumns().length > 0;
+    const advice = mayHaveColumn ? phrase` If it has one, name it with ${columnRemedy("quantity")}.` : "";
+    yield finding.stockMeaning`${{ count }} new ${count === 1 ? "item starts" : "items start"} with a stock of 0, because ${cause}.${advice}`;
   }
+}
+
+const quantityProblem = (row: ItemFileRow): Finding | undefined =>
+  rowQuantities(row).some(({ quantity }) => quantity > requestLimits.stockMax)
+    ? finding.stockLimit`The quantity is too large.`
+    : undefined;
+
+function addsNoItemProblem(row: ItemFileRow, { job, delivery }: PlanContext): Finding {
+  const reason = isReceiveOrCount(job)
+    ? `a ${delivery ? "delivery" : "count"} adds no items. Correct the row, or first add the item with a stock of 0.`
+    : "this file lists only stock levels, so it cannot add items. Import the shop's products first.";
+  return unknownItemProblem(row, reason);
 }
 
 /** Whether the row has its item's id or sku, in any cell. */

@@ -3,13 +3,27 @@ import { test } from "node:test";
 import { itemId, position } from "../../lib/units.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding } from "../findings/finding.ts";
+import { FindingList } from "../findings/finding-list.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { openItemFile } from "../interpret/open-item-file.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
 import { CandidateItems } from "../match/candidate-items.ts";
+import { ImportLocations } from "../match/import-locations.ts";
 import { matchByKeys } from "../match/key-match.ts";
-import type { ComparisonContext, RowComparison } from "./comparison.ts";
-import { compareWithMatch } from "./item-comparison.ts";
+import { RowQuestions } from "../match/row-questions.ts";
+import type { ItemChange } from "./item-change.ts";
+import { planEdit } from "./item-comparison.ts";
+import { saleDatesProblem } from "./item-terms.ts";
+
+type RowComparison = ItemChange | Finding | undefined;
+
+const headings = "name,sku,description,retired,max per order,available from,unit";
+const file = await openItemFile(Buffer.from(`${headings}\nA,B,C,no,1,,g`), {
+  currency: "USD",
+  decimals: 2,
+  job: testJob(),
+});
 
 const cheese: ItemRow = {
   ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
@@ -37,36 +51,39 @@ function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
 function findItemAndCompare(
   row: ItemFileRow,
   items: CandidateItems,
-  context: ComparisonContext,
+  market = "here",
+  setStock = false,
 ): RowComparison {
-  const match = matchByKeys(row, items, context.market);
-  return match instanceof Finding ? match : compareWithMatch(row, match, context);
+  assert.ok(!Array.isArray(file));
+  const match = matchByKeys(row, items, market);
+  if (match instanceof Finding) return match;
+  return (
+    saleDatesProblem(row, match.item?.terms) ??
+    planEdit(match, {
+      ...{ file, market, maxStock: 100, itemsMax: 10, decimals: 2 },
+      job: testJob(setStock ? "edit-and-set-stock" : "edit"),
+      locations: new ImportLocations(),
+      questions: new RowQuestions(new Map()),
+      findings: new FindingList(),
+      possibleLocations: new Set(),
+    })
+  );
 }
 
-function compareWithMarket(
+const compareWithMarket = (
   row: ItemFileRow,
   now: Partial<ItemRow> = {},
   market = "here",
   setStock = false,
-): RowComparison {
-  const columns = new Set(["name", "sku", "description"]);
-  return findItemAndCompare(row, new CandidateItems([{ ...cheese, ...now }, bread]), {
-    job: testJob(setStock ? "edit-and-set-stock" : "edit"),
-    market,
-    maxStock: 100,
-    decimals: 2,
-    columns,
-  });
-}
+): RowComparison =>
+  findItemAndCompare(row, new CandidateItems([{ ...cheese, ...now }, bread]), market, setStock);
 
-const editOrProblem = (compared: RowComparison): unknown =>
-  compared instanceof Finding
-    ? compared.words.message
-    : typeof compared === "string"
-      ? compared
-      : "edit" in compared
-        ? compared.edit
-        : compared.kind;
+function editOrProblem(compared: RowComparison): unknown {
+  if (compared instanceof Finding) return compared.words.message;
+  if (compared === undefined || compared.kind === "added") return compared?.kind;
+  const { supplied: _, ...edit } = compared.edit;
+  return edit;
+}
 
 test("importing an exported row changes only the cells that the user edited, whatever has happened to the item since", () => {
   const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
@@ -92,27 +109,14 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
   const item = { ...cheese, terms };
   const exported = parseExportedCell(formatExportedCell(item, "here"));
   assert.ok(exported);
-  const { name, priceMinor, quantity } = item;
   const sent = { retired: "yes", maxPerOrder: "5", availableFrom: "2027-03-01T09:00:00.000Z", unit: "kg" };
   const edited = (changes: object): unknown => {
     const row = {
-      line: 2,
-      name,
-      priceMinor,
-      quantityAtDefault: quantity,
+      ...exportedRow(),
       exported,
       terms: { ...sent, ...changes },
     };
-    const columns = new Set(["name", ...Object.keys(sent)]);
-    return editOrProblem(
-      findItemAndCompare(row, new CandidateItems([item]), {
-        job: testJob(),
-        market: "here",
-        maxStock: 100,
-        decimals: 2,
-        columns,
-      }),
-    );
+    return editOrProblem(findItemAndCompare(row, new CandidateItems([item])));
   };
   assert.deepEqual(edited({}), {});
   assert.deepEqual(edited({ retired: "FALSCH", maxPerOrder: "6", unit: undefined }), {
@@ -236,13 +240,9 @@ test("a file that is not a Bazaar export can give an item a sku, but cannot repl
   );
   const { sku: _, ...without } = bread;
   const found = new CandidateItems([without]);
-  const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
-  assert.deepEqual(
-    editOrProblem(findItemAndCompare({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)),
-    {
-      texts: { sku: "SUP-77" },
-    },
-  );
+  assert.deepEqual(editOrProblem(findItemAndCompare({ line: 2, name: "Brot", sku: "SUP-77" }, found)), {
+    texts: { sku: "SUP-77" },
+  });
 });
 
 test("an edited row is refused if it takes another item's name or sku, or removes the item's title", () => {

@@ -1,57 +1,93 @@
-/** Works out what a row changes in the item that it has matched. */
+/** Plans an edit: works out the item that a row adds, or what it changes in the item that it has matched. */
 
+import { stockAt } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
+import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { replacesStock } from "../findings/job.ts";
+import { skipUnknown } from "../findings/remedies.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
-import { isCalled, type RowMatch } from "../match/row-match.ts";
-import type { ComparisonContext, ItemEdit, RowComparison } from "./comparison.ts";
-import { changedTerms, saleDatesProblem } from "./item-terms.ts";
+import type { RowMatch } from "../match/row-match.ts";
+import { countedDeltas, countsOf } from "./counted-stock.ts";
+import { editedDeltas } from "./exported-stock.ts";
+import { changeOf, type ItemChange, type StockDelta, stockEdit } from "./item-change.ts";
+import { changedTerms, newItemTerms } from "./item-terms.ts";
 import { changedLinks } from "./link-comparison.ts";
-import { planNewItem } from "./new-item.ts";
-import { compareStocks } from "./stock-comparison.ts";
-import { changedPrice, changedTexts, isSameText } from "./texts-and-price.ts";
+import type { PlanContext } from "./plan-context.ts";
+import { stockProblem } from "./stock-limits.ts";
+import { changedPrice, changedTexts } from "./texts-and-price.ts";
 
-/** Returns the first problem, if the row has any. `given` is the row as it was before matching. */
-export function compareWithMatch(
-  given: ItemFileRow,
-  { row, item }: RowMatch,
-  context: ComparisonContext,
-): RowComparison {
-  const datesProblem = !item && context.skipUnknown ? undefined : saleDatesProblem(given, item?.terms);
-  if (datesProblem !== undefined) return datesProblem;
-  if (item === undefined) return planNewItem(row, context);
-  const warning = otherNameFinding(row, item, context);
-  if (warning?.code === "sku-conflict") return warning;
-  const texts = changedTexts(row, item, context.columns);
+/** Returns the row's first problem if it has any, and undefined if it waits for the user's answer. */
+export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemChange | Finding | undefined {
+  const { columns } = context.file;
+  const texts = changedTexts(row, item, columns);
   if (texts instanceof Finding) return texts;
-  const terms = changedTerms(row, item.terms, context.columns);
-  if (terms instanceof Finding) return terms;
-  const links = changedLinks(row, item.links, context.columns);
-  if (links instanceof Finding) return links;
   const priceMinor = changedPrice(row, item, context.decimals);
   if (priceMinor instanceof Finding) return priceMinor;
-  const stock = compareStocks(row, item, context);
-  if (stock instanceof Finding) return stock;
+  const links = changedLinks(row, item?.links, columns);
+  if (links instanceof Finding) return links;
+  const deltas = stockDeltas(row, item, context);
+  if (!Array.isArray(deltas)) return deltas;
+  const problem = stockProblem(item, deltas, context);
+  if (problem !== undefined) return problem;
 
-  const { change, ...aboutStock } = stock;
-  const edit: ItemEdit = {
-    ...(Object.keys(texts).length > 0 && { texts }),
+  if (item !== undefined) {
+    const terms = changedTerms(row, item.terms, columns);
+    if (terms instanceof Finding) return terms;
+    const edit = {
+      ...(Object.keys(texts).length > 0 && { texts }),
+      ...(Object.keys(terms).length > 0 && { terms }),
+      ...(priceMinor !== undefined && { priceMinor }),
+      ...stockEdit(item, deltas),
+    };
+    return changeOf(row.line, item, edit, links);
+  }
+  const { name } = texts;
+  if (name === undefined || priceMinor === undefined) {
+    const field = name === undefined ? "name" : "price";
+    const hasColumn = columns.has(field) || (field === "price" && columns.has("priceMinor"));
+    const select = phrase`If the file has a column of ${field}s, select it with ${columnRemedy(field)}.`;
+    const reason = phrase`the row cannot add it without a ${field}. ${hasColumn ? `Fill in the ${field}.` : select}`;
+    return unknownItemProblem(name ? { name } : row, reason);
+  }
+  const terms = newItemTerms(row);
+  if (terms instanceof Finding) return terms;
+  const added = {
+    name,
+    ...texts,
+    priceMinor,
+    quantity: row.quantityAtDefault ?? 0,
     ...(Object.keys(terms).length > 0 && { terms }),
-    ...(priceMinor !== undefined && { priceMinor }),
-    ...change,
+    ...(row.stocksElsewhere && { stocks: row.stocksElsewhere }),
+    // A bundle without a quantity takes all its units from the items that it uses.
+    ...(Boolean(links.uses?.length) && deltas.length === 0 && ({ hasNoStock: true } as const)),
   };
-  const kind = Object.keys({ ...edit, ...links }).length === 0 ? "unchanged" : "changed";
-  return { kind, item, edit, links, ...aboutStock, ...(warning && { warning }) };
+  return { kind: "added", line: row.line, item: added, links };
 }
 
-/** Reports a row that has its item's sku, but another name. The sku may be wrong if it is another system's id. */
-function otherNameFinding(row: ItemFileRow, item: ItemRow, context: ComparisonContext): Finding | undefined {
-  const { name, sku = "", exported } = row;
-  if (name === undefined || name === item.name || exported || isCalled(item, name)) return undefined;
-  if (isSameText(name.toUpperCase(), item.name.toUpperCase())) return undefined;
-  const mismatch = phrase`The ${context.skusAreProductIds ? "id" : "sku"} ${{ sku }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
-  return context.skusAreProductIds
-    ? finding.skuConflict`${mismatch} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`
-    : finding.uncertainMatch`${mismatch} The row is applied to that item, which keeps its name.`;
+export function unknownItemProblem(
+  { name = "", sku }: Pick<ItemFileRow, "name" | "sku">,
+  reason: string | Phrase,
+): Finding {
+  const item = sku === undefined ? { name } : phrase`with the sku ${{ sku }}`;
+  return finding.unknownItem`There is no item ${item}, and ${reason} To skip such rows, say ${skipUnknown}.`;
 }
+
+function stockDeltas(
+  row: ItemFileRow,
+  item: ItemRow | undefined,
+  context: PlanContext,
+): StockDelta[] | Finding | undefined {
+  if (item === undefined)
+    return rowQuantities(row).map(({ location, quantity }) => ({ location, delta: quantity }));
+  if (row.exported) return editedDeltas(row, row.exported, item, context);
+  if (!replacesStock(context.job)) return [];
+  return countedDeltas(item, countsOf(row), row.locationsNotCarryingItem ?? [], context);
+}
+
+/** Whether the row's quantity differs from the stock, but is not applied, because it may be outdated. */
+export const keepsStock = (row: ItemFileRow, item: ItemRow, { job }: PlanContext): boolean =>
+  !row.exported &&
+  !replacesStock(job) &&
+  (rowQuantities(row).some(({ location, quantity }) => quantity !== stockAt(item, location).quantity) ||
+    (row.locationsNotCarryingItem ?? []).some((location) => stockAt(item, location).quantity > 0));

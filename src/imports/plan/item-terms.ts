@@ -1,10 +1,4 @@
-/**
- * Reads an imported row's terms of sale (limits, sale dates, retired, hidden and so on), and finds which were edited.
- * Each term has a column of the same name. A row's `terms` has the texts of its filled cells in those columns.
- *
- * A row of Bazaar's own export also has `exported`, the item's state at the time of the export.
- * `exported.had(column, text)` tells whether the cell had that text then. The text `undefined` means an empty cell.
- */
+/** Reads a row's terms of sale, such as limits and sale dates, and finds which of them the user has edited. */
 
 import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
 import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../market/items/item-terms.ts";
@@ -14,58 +8,50 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
+import type { ItemField } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatSaleTermCell } from "../interpret/columns/term-columns.ts";
 
-/** Parses one cell with a term of sale, such as maxPerOrder. Returns its value (`null` for "no"), or a finding. */
-function parseTermCell(
-  column: TermName,
-  cell: string,
-): { readonly value: number | string | true | null } | Finding {
+type TermValue = number | string | true | null;
+
+/** The fields for which the file has a column. */
+export type Columns = { has(field: ItemField): boolean };
+
+/** The value `null` stands for "no". */
+function parseTermCell(column: TermName, cell: string): TermValue | Finding {
   switch (termDeclarations[column].kind) {
-    // Both of these kinds are yes/no terms. A setting differs from a flag by having a default for new items.
     case "flag":
     case "setting":
-      if (saysYesPattern.test(cell)) return { value: true };
+      if (saysYesPattern.test(cell)) return true;
       return saysNoPattern.test(cell)
-        ? { value: null }
+        ? null
         : finding.invalidValue`"${column}" must be yes or no, not ${{ cell }}.`;
     case "count": {
-      // This kind is a limit on units, such as `maxPerOrder`.
       const limit = Number(cell);
       return limit >= 1 && limit <= requestLimits.stockMax
-        ? { value: limit }
-        : finding.invalidValue`${cell} is not a valid limit on units.`;
+        ? limit
+        : finding.invalidValue`${{ cell }} is not a valid limit on units.`;
     }
-    case "time": {
-      const value = parseIsoTime(cell);
-      return value === undefined
-        ? finding.invalidValue`The time ${isoTimeAdvice}; got ${{ cell }}.`
-        : { value };
-    }
+    case "time":
+      return parseIsoTime(cell) ?? finding.invalidValue`The time ${isoTimeAdvice}; got ${{ cell }}.`;
     case "text": {
       const text = comparableText(cell);
       const problem = textProblem(text) ?? newTextProblem(text);
-      return problem === undefined
-        ? { value: text }
-        : finding.invalidValue`The ${column} ${{ text }} ${problem}.`;
+      return problem === undefined ? text : finding.invalidValue`The ${column} ${{ text }} ${problem}.`;
     }
   }
 }
 
-/**
- * Returns the changes that the row makes to the item's `current` terms of sale, or a finding for an invalid cell. In
- * the result, `null` removes a term. `columns` has the fields for which the file has a column.
- */
+/** In the result, `null` removes a term. */
 export function changedTerms(
   { exported, terms: stated, isPublished }: ItemFileRow,
   current: ItemTerms | undefined,
-  columns: ReadonlySet<string>,
+  columns: Columns,
 ): TermsChange | Finding {
   // Only a draft is published. An item that is hidden but not retired was hidden by staff, such as before a launch.
   const publishes = isPublished && current?.retired && current.hidden;
   const terms = { ...(publishes && { retired: "no", hidden: "no" }), ...stated };
-  const changes: Partial<Record<TermName, number | string | true | null>> = {};
+  const changes: Partial<Record<TermName, TermValue>> = {};
   for (const column of termNames) {
     const cell = terms[column];
     if (cell === undefined) {
@@ -78,18 +64,15 @@ export function changedTerms(
     if (exported?.had(column, cell)) continue;
     const read = parseTermCell(column, cell);
     if (read instanceof Finding) return read;
-    if (read.value !== (current?.[column] ?? null)) changes[column] = read.value;
+    if (read !== (current?.[column] ?? null)) changes[column] = read;
   }
   return changes as TermsChange;
 }
 
-/** Returns the terms of sale of the item that the row adds, or a finding. */
 export function newItemTerms(row: ItemFileRow): ItemTerms | Finding {
   const terms = changedTerms(row, undefined, new Set());
   if (terms instanceof Finding) return terms;
-  // `changedTerms` omits a "no", because a new item has no term to remove. But `requiresShipping` and `coversBundles`
-  // have a default for new items, which a "no" must override. So any filled cell of these two first gives `false`. If
-  // the cell says "yes", `...terms` then replaces that `false` with `true`.
+  // `changedTerms` omits a "no", but these two terms have a default for new items, which a "no" must override.
   return {
     ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
     ...(row.terms?.coversBundles !== undefined && { coversBundles: false }),
@@ -97,11 +80,7 @@ export function newItemTerms(row: ItemFileRow): ItemTerms | Finding {
   } as ItemTerms;
 }
 
-/**
- * Returns a finding if the row's `availableFrom` is after its `availableUntil`. Some existing items already have
- * reversed dates, so unedited dates are accepted. Dates are unedited if they equal the item's current dates or the
- * exported ones.
- */
+/** Refuses reversed sale dates, unless the item has them already, or had them at the export. */
 export function saleDatesProblem(
   { exported, terms = {} }: ItemFileRow,
   current: ItemTerms | undefined,

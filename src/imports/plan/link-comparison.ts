@@ -1,13 +1,9 @@
 /**
- * Finds how an imported row changes an item's *links* to other things in the market. Four columns describe the links:
+ * Finds how a row changes an item's *links*. Four columns describe them:
  * - `product` names the product of which the item is a variant.
  * - `options` tells the variant apart from the product's other variants, as in `size=42; color=red`.
  * - `product terms` has the terms of sale of a new product, as in `max per customer=1`.
  * - `uses` lists a bundle's components, which are the items whose stock the bundle uses, as in `Hall=4; Ribbon=1`.
- *
- * `comparableText` normalizes a text to the form in which it is both compared and stored. `textProblem` returns the
- * reason why a text is invalid, if it is. `newTextProblem` and `newNameProblem` check the additional rules for texts
- * that the market has not stored yet.
  */
 
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../market/items/item-links.ts";
@@ -23,7 +19,7 @@ import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
 import { findFieldByName } from "../interpret/columns/heading-meaning.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
-import { changedTerms, saleDatesProblem } from "./item-terms.ts";
+import { type Columns, changedTerms, saleDatesProblem } from "./item-terms.ts";
 
 export interface NamedComponent {
   readonly name: string;
@@ -37,72 +33,49 @@ export interface LinksChange {
   readonly uses?: readonly NamedComponent[];
 }
 
-export const noLinksChange: LinksChange = {};
-
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
-/**
- * Returns how the row changes the item's `current` links, or an error if the row's links are invalid. `columns` has the
- * item fields for which the file has a column.
- */
 export function changedLinks(
   row: ItemFileRow,
   current: ItemLinks | undefined,
-  columns: ReadonlySet<string>,
+  columns: Columns,
 ): LinksChange | Finding {
-  // Only a row of Bazaar's own export records the state that its item had when the file was exported.
-  const { exported: stateAtExport } = row;
-  // Whether the cell asks for a change. `cell` is `undefined` if the cell is empty, or the file lacks the column.
+  const { exported, product, options, productTerms, uses } = row;
+  if (!exported && !product && !options && !productTerms && !uses) return {};
   const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
     // An empty cell removes a link only in Bazaar's own export. A column that the user has deleted removes nothing.
-    const mayRemoveLink = stateAtExport !== undefined && columns.has(column);
-    if (cell === undefined && !mayRemoveLink) return false;
-    // `had` says whether the cell had the same text at export time. Such an unedited cell must not undo a change that
-    // was made in the market since the export.
-    if (stateAtExport?.had(column, cell)) return false;
+    if (cell === undefined && !(exported && columns.has(column))) return false;
+    if (exported?.had(column, cell)) return false;
     const before = formatLinkCell(column, current);
     if (cell === undefined || before === undefined) return cell !== before;
-    // A change of letter case is an edit only in the options. `nameKey` ignores the case; `comparableText` keeps it.
+    // A change of letter case is an edit only in the options.
     const normalize = column === "options" ? comparableText : nameKey;
-    // A spreadsheet may have changed the cell by itself, for example from `00423` to `423`.
-    const isSpreadsheetConversion = mayBeConvertedFrom(cell, before);
-    return normalize(cell) !== normalize(before) && !isSpreadsheetConversion;
+    return normalize(cell) !== normalize(before) && !mayBeConvertedFrom(cell, before);
   };
-  const uses = isEdited("uses", formatPairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
-  if (uses instanceof Finding) return uses;
-  const product = changedProduct(row, current, isEdited);
-  if (product instanceof Finding) return product;
-  return { ...(product !== undefined && { product }), ...(uses !== undefined && { uses }) };
+  const newUses = isEdited("uses", formatPairsCell(uses)) ? readUses(uses ?? []) : undefined;
+  if (newUses instanceof Finding) return newUses;
+  const newProduct = changedProduct(row, current, isEdited);
+  if (newProduct instanceof Finding) return newProduct;
+  return { ...(newProduct !== undefined && { product: newProduct }), ...(newUses && { uses: newUses }) };
 }
 
-/**
- * Returns the product's name together with any new options and terms. Returns `null` if the item leaves its product,
- * `undefined` if nothing changes, and a `Finding` if the row is invalid.
- */
 function changedProduct(
   row: ItemFileRow,
   current: ItemLinks | undefined,
   isEdited: (column: LinkColumn, cell: string | undefined) => boolean,
 ): ProductRequest | null | undefined | Finding {
   const isProductEdited = isEdited("product", row.product);
-  const isProductRemoved = isProductEdited && row.product === undefined;
-  if (isProductRemoved) return null;
-  // The name of the product that the item belongs to after the import.
+  if (isProductEdited && row.product === undefined) return null;
   const name = isProductEdited ? comparableText(row.product ?? "") : current?.product?.name;
   const areOptionsEdited = isEdited("options", formatPairsCell(row.options));
   const areTermsEdited = isEdited("productTerms", formatPairsCell(row.productTerms));
-  if (name === undefined) {
-    if (!areOptionsEdited && !areTermsEdited) return undefined;
+  if (!isProductEdited && !areOptionsEdited && !areTermsEdited) return undefined;
+  if (name === undefined)
     return finding.invalidLink`The row has options or product terms, but no product. Fill in its product column.`;
-  }
   if (!isProductEdited && areTermsEdited)
     return finding.invalidLink`An import cannot change the terms of the product ${{ name }}. Change them ${byInterface("with PATCH /product-groups", "on the product's page")}, and undo the edit here, or delete the column "product terms".`;
-  if (!isProductEdited && !areOptionsEdited) return undefined;
-
-  if (isProductEdited) {
-    const reason = textProblem(name) ?? newNameProblem(name);
-    if (reason !== undefined) return finding.invalidLink`The product ${{ name }} ${reason}.`;
-  }
+  const reason = isProductEdited ? (textProblem(name) ?? newNameProblem(name)) : undefined;
+  if (reason !== undefined) return finding.invalidLink`The product ${{ name }} ${reason}.`;
   const options = areOptionsEdited ? readOptions(row.options ?? []) : undefined;
   if (options instanceof Finding) return options;
   // Terms are read only if the item joins another product, because that product may be new.
@@ -140,8 +113,6 @@ function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | Findi
       return finding.invalidLink`${{ value: `${name}=${value}` }} is not a product term. Write terms as in "max per customer=1; retired=no".`;
     terms[term] = value;
   }
-  // The checks of an item's terms are reused here, so the terms are wrapped in an artificial row with a dummy line
-  // number. `undefined` says that there are no current terms, and the empty set stands for the file's columns.
   const row = { line: 0, terms };
   const change = saleDatesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
   if (change instanceof Finding) return change;

@@ -1,46 +1,37 @@
-/** Warns when an imported row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
+/** Warns when a row puts an item on sale, or changes its shipping, in a way that the user may not expect. */
 
 import { onHand } from "../../market/items/item-stock.ts";
 import { requiresShipping } from "../../market/items/item-table.ts";
-import { type Finding, finding } from "../findings/finding.ts";
+import { finding } from "../findings/finding.ts";
 import { byInterface } from "../findings/remedies.ts";
-import type { ItemDifference } from "./comparison.ts";
+import type { ItemChange } from "./item-change.ts";
+import type { PlanContext } from "./plan-context.ts";
 
-/**
- * Returns the warnings for an imported row. The texts do not mention the item, so that equal warnings of many rows can
- * be reported once.
- */
-export function rowSaleWarnings(change: ItemDifference): readonly Finding[] {
+/** These do not mention the item, so that equal warnings of many rows are reported once. */
+const removedTermWarnings = [
+  ["retired", "The item was retired, and goes on sale again."],
+  ["hidden", "The item was hidden, and becomes visible to buyers."],
+  ["coversBundles", "The item's dates and limits no longer apply to the bundles that use it."],
+  [
+    "requiresShipping",
+    "The item no longer requires shipping, so its later orders are not listed as orders to ship.",
+  ],
+] as const;
+
+export function warnOfSaleChanges(change: ItemChange, { file, findings }: PlanContext): void {
+  const warn = (text: string): void => file.rowWarnings.add(change.line, finding.saleChange`${text}`);
   if (change.kind === "added") {
     const { priceMinor, terms } = change.item;
-    return priceMinor === 0 && !terms?.retired
-      ? [finding.saleChange`The new item has the price 0, so it is given away.`]
-      : [];
+    if (priceMinor === 0 && !terms?.retired) warn("The new item has the price 0, so it is given away.");
+    return;
   }
-  // `terms` are the item's settings for selling. In an edit, `null` removes a term. For example, `retired: null` means
-  // that the item is no longer retired.
-  const { priceMinor, terms = {} } = change.edit;
-  return [
-    priceMinor === 0 && finding.saleChange`The price falls to 0, so the item is given away.`,
-    terms.retired === null && finding.saleChange`The item was retired, and goes on sale again.`,
-    terms.hidden === null && finding.saleChange`The item was hidden, and becomes visible to buyers.`,
-    terms.coversBundles === null &&
-      finding.saleChange`The item's dates and limits no longer apply to the bundles that use it.`,
-    terms.requiresShipping === null &&
-      finding.saleChange`The item no longer requires shipping, so its later orders are not listed as orders to ship.`,
-  ].filter((note) => note !== false);
-}
-
-/**
- * Warns if an imported row turns on `requiresShipping` for an item that already has orders, because the setting applies
- * only to new orders.
- */
-export function unshippedOrdersWarning(change: ItemDifference): Finding | undefined {
-  if (change.kind === "added" || !change.edit.terms?.requiresShipping) return undefined;
-  const { item } = change;
-  // `volume` (the units sold) omits units that were sold inside bundles. So also check whether fewer units are on hand
-  // than were supplied.
+  const { item, edit, line } = change;
+  if (edit.priceMinor === 0) warn("The price falls to 0, so the item is given away.");
+  for (const [term, text] of removedTermWarnings) if (edit.terms?.[term] === null) warn(text);
+  // `volume` omits the units that were sold inside bundles.
   const wasSold = item.volume > 0 || item.supplied > onHand(item);
-  if (!wasSold || requiresShipping(item)) return undefined;
-  return finding.saleChange`${{ item: item.name }} now requires shipping, but its earlier orders are not listed as orders to ship. Find them ${byInterface(`with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true`, "among the orders of this item")}.`;
+  if (!edit.terms?.requiresShipping || !wasSold || requiresShipping(item)) return;
+  const request = `with GET /orders?uses=${encodeURIComponent(item.name)}&shippingMissed=true`;
+  const warning = finding.saleChange`${{ item: item.name }} now requires shipping, but its earlier orders are not listed as orders to ship. Find them ${byInterface(request, "among the orders of this item")}.`;
+  findings.add(warning.at(line));
 }

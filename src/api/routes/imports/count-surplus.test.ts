@@ -21,7 +21,7 @@ test("a count without a location is refused exactly if units elsewhere would be 
         const file = `name,counted\n${name},${counted}`;
         assert.match(
           await importErrorMessage(world, file, setStockQuery),
-          north > 0 ? /5 units outside "default".* --location/ : /^none$/,
+          north > 0 ? /stocked at "default", "north".* --location NAME/ : /^none$/,
         );
         assert.equal(await total(), north > 0 ? here + north : counted);
         await importSuccessfully(world, file, `${setStockQuery}&location=default`);

@@ -41,12 +41,42 @@ test("a note is added once, whatever its name and location are the second time",
   assert.equal(await mugs(world), 9);
 });
 
-test("a count without a location is advised to name the location at which its item lies", async (t) => {
+test("a count is advised of a location only if that leaves every item with exactly its counted units", async (t) => {
+  const world = await startWorldForTest(t);
+  const places = [",,", "9,,", ",9,", ",,9", "4,5,", ",4,5"];
+  const headings = "name,sku,price,quantity @ default,quantity @ north,quantity @ south";
+  const advised: string[] = [];
+  for (const [i, first] of places.entries())
+    for (const [j, second] of places.slice(i).entries()) {
+      const [a, b] = [`A${i}${j}`, `B${i}${j}`];
+      await importSuccessfully(world, `${headings}\n${a},${a},1,${first}\n${b},${b},1,${second}`);
+      const file = `sku,counted\n${a},10\n${b},10`;
+      const problems = await problemsWithDefaults(world, file, "?job=count");
+      assert.ok(problems.length <= 1, "one question for the whole file");
+      const [, location] = /--location (\w+)/.exec(problems[0]?.problem ?? "") ?? [];
+      if (location === "NAME") continue;
+      if (location !== undefined) {
+        advised.push(location);
+        await importSuccessfully(world, file, `?job=count&location=${location}`);
+      }
+      for (const name of [a, b]) assert.equal((await world.get(`/stocks/${name}`)).body.data.quantity, 10);
+    }
+  assert.deepEqual(advised, ["north", "south", "north", "south"]);
+});
+
+test("a cell of any length gives a finding of bounded size", async (t) => {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity @ north\nMug,M,5,9");
-  const file = "sku,counted\nM,10";
-  const [{ problem = "" } = {}] = await problemsWithDefaults(world, file, "?job=count");
-  const [, location] = /--location (\w+)/.exec(problem) ?? [];
-  await importSuccessfully(world, file, `?job=count&location=${location}`);
-  assert.equal(await mugs(world), 10);
+  const long = "x".repeat(100_000);
+  for (const [file, query] of [
+    [`sku,location,counted\nM,${long},1`, "?job=count"],
+    [`sku,counted\n${long},1`, "?job=count"],
+    [`sku,quantity,unit\nM,1,${long}`, "?delivery=A&location=north"],
+    [`sku,uses\nM,${long}`, ""],
+    [`sku,available from\nM,${long}`, ""],
+    [`sku,max per order\nM,${long}`, ""],
+  ] as const) {
+    const { length } = JSON.stringify(await problemsWithDefaults(world, file, query));
+    assert.ok(length > 100 && length < 5_000, `${length} characters for ${file.slice(0, 30)}`);
+  }
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
-import { DeliveryTally } from "../../../imports/plan/delivery-tally.ts";
+import { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
@@ -104,7 +104,7 @@ test("a repetition is recognized after its items have changed, and says what was
 });
 
 test("the digest of a delivery stays what markets have stored", () => {
-  const tally = new DeliveryTally("A", undefined, true);
+  const tally = new DeliveryNote("A", undefined);
   tally.addListedRow({ line: 2, sku: "007", quantityAtDefault: 2 });
   tally.addListedRow({ line: 3, name: "Käse", stocksElsewhere: [{ location: "North", quantity: 1 }] });
   assert.equal(formatHash(tally.deliveryToStore.contents), "2959014d44ae7183e1039cdffa6737ba");

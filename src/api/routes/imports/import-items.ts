@@ -7,7 +7,7 @@ import { type AddedDelivery, nameTakenBy } from "../../../features/imports/deliv
 import { shortenText } from "../../../imports/cells/fitted-text.ts";
 import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
 import { importLimits } from "../../../imports/findings/limits.ts";
-import type { ChangePreview } from "../../../imports/plan/listed-change.ts";
+import type { ChangePreview } from "../../../imports/plan/change-preview.ts";
 import type { Position } from "../../../lib/units.ts";
 import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { respondHandlerFailure } from "../../http/handler-failure.ts";

@@ -92,8 +92,6 @@ test("a count adds distinct bins, and asks about rows that may be recounts or su
     ["A,6 B,7 Total,13", 13, "rows=parts"],
     ["A,6 ,7", 13, "rows=add"],
     ["A,6 B,2 a,7", 9, "rows=last"],
-    ["A,6 B,2 Total,9", 8, "rows=each", "rows-2=2+3"],
-    ["A1,2 A2,3 A,5 B1,10", 15, "rows=each", "rows-2=2+3+5"],
   ];
   const toFile = (rows: string) => `SKU,Bin,Count\nMUG-1,${rows.replaceAll(" ", "\nMUG-1,")}\nCUP-1,C,50`;
   for (const [rows, units, ...answers] of cases) {
@@ -101,16 +99,17 @@ test("a count adds distinct bins, and asks about rows that may be recounts or su
     assert.deepEqual(await stocks(), [units, 50], rows);
   }
   const scattered = toFile("A1,2 B1,4 A2,3 A,5");
-  for (const unfit of ["rows=parts", "rows=last", "rows-2=2%2B2", "rows-2=2%2B6", "rows-2=x"])
+  for (const unfit of ["rows=parts", "rows=last", "rows-2=2%2B3", "rows=add&answer=rows-2=x"])
     assert.match(await importErrorMessage(world, scattered, `${count}&answer=${unfit}`), /add up/, unfit);
-  await answer(scattered, `${count}&answer=rows-2=2%2B3%2B4`);
-  assert.deepEqual(await stocks(), [9, 50]);
   await answer(`${toFile("A,1 B,2 AB,3")}\nCUP-1,C,49`, count, "rows=last", "rows-2=parts");
   assert.deepEqual(await stocks(), [3, 49]);
   await answer(`${toFile("A,6 B,7 Total,13")}\nCUP-1,D,50\nGONE-1,E,`, count, "rows=parts", "rows-5=add");
   assert.deepEqual(await stocks(), [13, 100]);
-  await answer(`${toFile("A,6 B,7 A,5 Total,12")}\nCUP-1,C,49`, count, "rows=last", "rows-2=3+4");
-  assert.deepEqual(await stocks(), [12, 49]);
+  const recountAndTotal = toFile("A,6 B,7 A,5 Total,12");
+  assert.match(
+    await importErrorMessage(world, recountAndTotal, `${count}&answer=rows=last`),
+    /one row for each bin/,
+  );
   assert.match(await importErrorMessage(world, toFile("A,6 B,"), count), /Line 3: This bin .* write 0/);
 });
 
@@ -163,7 +162,7 @@ test("a count keeps locations apart, and asks where their units may be the same"
     await importErrorMessage(world, `${north}\nMUG-1,,,7`, count),
     /Line 4: The row names no location/,
   );
-  assert.match(await importErrorMessage(world, "SKU,Count\nMUG-1,20", count), /--location default/);
+  assert.match(await importErrorMessage(world, "SKU,Count\nMUG-1,20", count), /--location NAME/);
   assert.match(await importErrorMessage(world, `${north}\nMUG-1,NORTH,C,`, count), /Line 4: This bin/);
   await answer("SKU,Location,Bin,Count\nMUG-1,default,A,13\nMUG-1,north,B,", count);
   await answer(`${north}\nMUG-1,default,A,6`, count);

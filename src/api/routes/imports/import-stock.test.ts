@@ -181,7 +181,7 @@ test("importing several stock counts from Shopify and Square in sequence never c
   assert.equal(await total(), 10, "after a transfer");
   assert.match(
     await importErrorMessage(world, products, count),
-    /10 units outside "default".* --location Dock/,
+    /stocked at "Dock", "Mall".* --location NAME/,
   );
   await importSuccessfully(world, products, `${count}&location=default`);
   assert.equal(await total(), 20, "as the user said");
@@ -194,7 +194,10 @@ test("importing several stock counts from Shopify and Square in sequence never c
   assert.equal(await total(), 10, "from Square");
   await importSuccessfully(world, products, `${count}&location=default`);
   await world.post("/holds", { name: "Tee", quantity: 10 });
-  assert.match(await importErrorMessage(world, inventory, count), /10 units are held at "default"/);
+  assert.match(
+    await importErrorMessage(world, inventory, count),
+    /10 units are held or committed at "default"/,
+  );
 });
 
 test("a row with an invalid `uses`, `options` or `product terms` cell is refused with its line number", async (t) => {
@@ -260,7 +263,8 @@ test("a count must say where the units lie of an item that has other locations",
     assert.partialDeepStrictEqual((await postImport(world, file, strict)).body.error, {
       problems: [{ remedies: [{ parameter: "location", input: "location" }] }],
     });
-    assert.match(await importErrorMessage(world, file, "?setStock=true"), /--location north/);
+    const advice = row.includes("Mug") ? /--location NAME/ : /--location north/;
+    assert.match(await importErrorMessage(world, file, "?setStock=true"), advice);
     for (const location of ["north", "default"])
       await importSuccessfully(world, file, `${strict}&location=${location}&dryRun=true`);
   }

@@ -2,12 +2,12 @@
 
 import { columnOptionName } from "../../../imports/interpret/columns/user-column-mapping.ts";
 import { isOwnExport } from "../../../imports/interpret/table-header.ts";
-import type { DeliveryTally } from "../../../imports/plan/delivery-tally.ts";
+import type { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";
 import type { PlannedImport } from "./plan-import.ts";
 
 /** A repeated delivery has the name, units and time of its first import. */
-function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }: DeliveryTally): object {
+function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }: DeliveryNote): object {
   const { name, units } = earlier ?? deliveryToStore;
   const repeated = earlier && { alreadyAddedAt: new Date(earlier.addedAt).toISOString() };
   return { name, units, skippedUnits: unitsInFile - units, ...repeated };
@@ -15,7 +15,7 @@ function deliverySummary({ earlier, deliveryToStore, listedUnits: unitsInFile }:
 
 /** `importSummarySchema` in api.ts describes each field of the result. */
 export function buildImportSummary({ file, plan, locations, delivery }: PlannedImport): object {
-  const { totals, findings, listedChanges, preview, skippedUnknown: unknown } = plan;
+  const { totals, findings, preview, skippedUnknown: unknown } = plan;
   const doubtfulLocations = [...locations.unknownNames];
   const { encoding, sheet } = file.table;
   const isRepeatedDelivery = delivery?.earlier !== undefined;
@@ -25,7 +25,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
   ]);
   return {
     ...totals,
-    changes: listedChanges,
+    changes: preview.changes,
     preview: preview.largest(),
     previewCount: preview.count,
     previewId: preview.id,

@@ -3,13 +3,13 @@
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
 import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
-import { isReceiveOrCount, type Job, unanswered } from "../../../imports/findings/job.ts";
+import { isReceiveOrCount, unanswered } from "../../../imports/findings/job.ts";
 import type { ItemFile, ItemFileOptions } from "../../../imports/interpret/item-file.ts";
 import { openItemFile, optionColumnsQuestion } from "../../../imports/interpret/open-item-file.ts";
 import { ImportLocations, renamingAdvice } from "../../../imports/match/import-locations.ts";
-import { CountTally } from "../../../imports/plan/count-tally.ts";
-import { DeliveryTally, foldDeliveryName } from "../../../imports/plan/delivery-tally.ts";
-import { ImportPlan, type PlanOptions } from "../../../imports/plan/import-plan.ts";
+import { DeliveryNote, foldDeliveryName } from "../../../imports/plan/delivery-note.ts";
+import { ImportPlan } from "../../../imports/plan/import-plan.ts";
+import type { PlanOptions } from "../../../imports/plan/plan-context.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { hasRulesVersion } from "../../http/request/has-rules.ts";
@@ -21,7 +21,7 @@ export interface PlannedImport {
   readonly file: ItemFile;
   readonly plan: ImportPlan;
   readonly locations: ImportLocations;
-  readonly delivery: DeliveryTally | undefined;
+  readonly delivery: DeliveryNote | undefined;
 }
 
 /** Returns the plan, or the findings that prevent one. */
@@ -60,19 +60,19 @@ export async function planImport(
   const file = await openItemFile(bytes, fileOptions);
   if (Array.isArray(file)) return file;
 
-  // 3. Match the rows to the market's items, and work out the changes. A *tally* adds up the rows of each item.
-  const { delivery, tally } = createTally(file, job, options, earlierDelivery);
+  // 3. Match the rows to the market's items, and work out the changes.
+  const delivery = deliveryName === undefined ? undefined : new DeliveryNote(deliveryName, earlierDelivery);
   const planOptions: PlanOptions = {
     job,
     areItemsNew: options.similar === "new",
     skipUnknown,
     decimals,
-    tally,
+    delivery,
     // The import recognizes this market's own exports by the cluster's id.
     market: context.config.cluster,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
-    requiresLocation: location === undefined,
+    location,
   };
   const plan = new ImportPlan(file, planOptions, lookup, locations);
   await plan.compare();
@@ -95,29 +95,10 @@ function recordLocationAnswers(locations: ImportLocations, options: ImportOption
   return undefined;
 }
 
-/** Returns the tally of a delivery or of a `job=count`. Other imports have none. */
-function createTally(
-  file: ItemFile,
-  job: Job,
-  { location, delivery: deliveryName }: ImportOptions,
-  earlierDelivery: AddedDelivery | undefined,
-): { readonly delivery: DeliveryTally | undefined; readonly tally: DeliveryTally | CountTally | undefined } {
-  // A heading such as `quantity @ north` names its location. A plain `quantity` needs the parameter `location`.
-  const isLocationKnown = location !== undefined || !file.columns.has("quantity");
-  if (deliveryName !== undefined) {
-    const delivery = new DeliveryTally(deliveryName, earlierDelivery, isLocationKnown);
-    return { delivery, tally: delivery };
-  }
-  if (!isReceiveOrCount(job)) return { delivery: undefined, tally: undefined };
-  // In a count, a plain `quantity` beside `quantity @ north` stands for the location `default`.
-  const isCountLocationKnown = isLocationKnown || file.perLocationColumns.length > 0;
-  return { delivery: undefined, tally: new CountTally(job.answers, isCountLocationKnown) };
-}
-
 /** A note's name may be typed differently the second time, as in `Acme 142` and `Acme-142`. */
 async function repeatedDeliveryQuestion(
   tables: TableReads,
-  delivery: DeliveryTally,
+  delivery: DeliveryNote,
 ): Promise<Finding | undefined> {
   for (const contents of delivery.digests) {
     const [earlier] = await tables.readFeatureRows(

@@ -77,7 +77,7 @@ test("an import with `setStock` is refused if a quantity in the file includes un
   const counted = (await exportItemsText(world)).replace(/^(Mug,.*?),7,/m, "$1,10,");
   assert.match(
     await importErrorMessage(world, counted, setStockQuery),
-    /3 units are sold.* without --set-stock/,
+    /ends with 13 units.* without --set-stock/,
   );
   assert.match(await importWarnings(world, counted), /must leave out the committed units/);
 });

@@ -1,0 +1,142 @@
+/**
+ * Plans a delivery or a count. Several rows may be about one item, so they are collected by item and location, and each
+ * item gets one change after the last row. Its reserved units are thus deducted once, and its limit holds for the sum.
+ */
+
+import { defaultLocation, onHand, stockAt } from "../../market/items/item-stock.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import { askForLocation } from "../findings/remedies.ts";
+import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
+import { isSameName } from "../match/row-match.ts";
+import { type Count, countedDeltas, countsOf, requiresLocation } from "./counted-stock.ts";
+import { changeOf, type ItemChange, type StockDelta, stockEdit } from "./item-change.ts";
+import type { PlanContext } from "./plan-context.ts";
+import { countedUnits, hasBin, sumOf } from "./repeated-counts.ts";
+import { describeStock, noOwnStockProblem, stockProblem } from "./stock-limits.ts";
+
+interface TalliedItem {
+  readonly line: number;
+  readonly item: ItemRow;
+  readonly counts: Count[];
+  /** The rows that say "not stocked", or leave a bin's count blank. */
+  readonly otherRows: ItemFileRow[];
+}
+
+const listedUnitsMax = 10;
+
+const bundleWarning = finding.stockMeaning`Only the bundle's own stock rises, and not that of the items that it uses.`;
+const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
+const movedLabels = {
+  skip: "Leave these rows out: I will count them again",
+  counted: "I counted them after they had moved",
+};
+
+/** A cell with 0 is a count, and so is one that says "not stocked". A blank cell is not. */
+export const hasCount = (row: ItemFileRow): boolean =>
+  rowQuantities(row).length > 0 || row.locationsNotCarryingItem !== undefined;
+
+export class StockTally {
+  readonly #context: PlanContext;
+  readonly #items = new Map<number, TalliedItem>();
+  /** The rows' units of measure that differ from those of their items. */
+  readonly #otherUnits = new Set<string>();
+
+  constructor(context: PlanContext) {
+    this.#context = context;
+  }
+
+  /** A blank bin needs its item too, because a count must not cover only some of an item's bins. */
+  needsItem(row: ItemFileRow): boolean {
+    if (!this.#context.delivery) return hasCount(row) || hasBin(row);
+    return rowQuantities(row).some(({ quantity }) => quantity > 0);
+  }
+
+  add(row: ItemFileRow, item: ItemRow): void {
+    const { line, unitOfMeasure: unit } = row;
+    const counts = countsOf(row);
+    const tallied = this.#items.get(item.id) ?? { line, item, counts, otherRows: [] };
+    if (this.#items.has(item.id)) tallied.counts.push(...counts);
+    else this.#items.set(item.id, tallied);
+    if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
+    if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
+    if (this.#otherUnits.size < listedUnitsMax) this.#otherUnits.add(unit);
+    this.#context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
+      return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...this.#otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
+    });
+  }
+
+  /** Yields each item's change or problem, or undefined if it has none yet. */
+  *changes(): Iterable<ItemChange | Finding | undefined> {
+    const context = this.#context;
+    for (const tallied of this.#items.values()) {
+      const { line, item } = tallied;
+      this.#items.delete(item.id);
+      const deltas = context.delivery ? receivedDeltas(tallied, context) : talliedDeltas(tallied, context);
+      if (deltas instanceof Finding) yield deltas.at(deltas.details.line ?? line);
+      else yield deltas && changeOf(line, item, stockEdit(item, deltas));
+    }
+  }
+}
+
+const byLocation = (counts: readonly Count[]) => Map.groupBy(counts, ({ location }) => location);
+
+function receivedDeltas(
+  { line, item, counts }: TalliedItem,
+  { file, location, questions, delivery }: PlanContext,
+): StockDelta[] | Finding | undefined {
+  if (item.links?.hasNoStock) return noOwnStockProblem(item);
+  if (item.links?.uses) file.rowWarnings.add(line, bundleWarning);
+  const other = item.places?.find((place) => place.location !== defaultLocation && !place.isAside)?.location;
+  const unplaced = counts.find(({ lacksLocation, quantity }) => lacksLocation && quantity > 0);
+  if (other && unplaced && location === undefined && file.columns.has("quantity"))
+    return questions.ask("location", unplaced.line, {}, () => {
+      return finding.missingLocation`${{ item: item.name }} is stocked at ${{ location: other }}, and the row names no location. Say where its units arrived, ${askForLocation(other)}.`;
+    });
+  delivery?.receive(sumOf(counts));
+  return Array.from(byLocation(counts), ([location, group]) => ({ location, delta: sumOf(group) }));
+}
+
+function talliedDeltas(
+  { item, counts, otherRows }: TalliedItem,
+  context: PlanContext,
+): StockDelta[] | Finding | undefined {
+  if (counts.length === 0 && !otherRows.some(hasCount)) return undefined;
+  const groups = byLocation(counts);
+  const unplaced = counts.find(({ lacksLocation }) => lacksLocation);
+  if (unplaced && groups.size > 1 && requiresLocation(context))
+    return finding.missingLocation`The row names no location, unlike other rows of ${{ item: item.name }}. Fill in its location, or empty its quantity if it is their total.`.at(
+      unplaced.line,
+    );
+  const countedBins = new Set(otherRows.length > 0 ? counts.map((one) => `${one.location}\n${one.bin}`) : []);
+  for (const row of otherRows) {
+    const { binLocation = defaultLocation, bin, line } = row;
+    if (!hasCount(row) && groups.has(binLocation) && !countedBins.has(`${binLocation}\n${bin}`))
+      return finding.uncountedBin`This bin of ${{ item: item.name }} has no count, so its other bins would replace its units too. Count it, or write 0 if it is empty.`.at(
+        line,
+      );
+  }
+  const totals = Array.from(groups.values(), (group) => totalOf(group, item, context));
+  if (totals.includes(undefined)) return undefined;
+  const unstocked = otherRows.flatMap((row) => row.locationsNotCarryingItem ?? []);
+  const kept = totals.flatMap((total) => total ?? []);
+  const deltas = countedDeltas(item, kept, unstocked, context);
+  return Array.isArray(deltas) ? (stockProblem(item, deltas, context) ?? deltas) : deltas;
+}
+
+/** Returns one count for all those of a location, none if the user skips them, or undefined if they wait for an answer. */
+function totalOf(group: readonly Count[], item: ItemRow, context: PlanContext): Count[] | undefined {
+  const first = group.find(({ lacksLocation }) => lacksLocation) ?? (group[0] as Count);
+  const { location } = first;
+  const quantity = countedUnits(group, () => describeStock(item, location), context);
+  if (quantity === undefined) return undefined;
+  // Our count sheet records what was on hand. A count from before units left or arrived would undo that movement.
+  const now = onHand(stockAt(item, location));
+  const moved = group.find(({ onHandAtExport = now }) => onHandAtExport !== now);
+  if (moved === undefined || quantity === now) return [{ ...first, quantity }];
+  const answer = context.questions.ask("moved", moved.line, movedLabels, () => {
+    return finding.movedStock`${{ item: item.name }} had ${{ before: moved.onHandAtExport }} units on hand at ${{ location }} when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
+  });
+  if (answer === "skip") context.file.rowWarnings.add(moved.line, movedWarning);
+  return answer && (answer === "skip" ? [] : [{ ...first, quantity }]);
+}
