@@ -82,12 +82,6 @@ function findTableInText<Header extends HeadingRow>(
 
 const headingsTooLarge = finding.tooLarge`The headings must end within the first ${chunkBytes / 1024} KiB of the table, and name at most ${importLimits.columnsMax} columns. Delete the columns that you do not need.`;
 
-/**
- * The score of a sheet whose heading row was recognized, but has an error. Such a sheet may well be the table, so it
- * ties with an ordinary table, and beats a sheet with a single known column.
- */
-const faultyHeadingRowScore = 2;
-
 /** Reads the sheet that the user has chosen, or else the one with the highest score. */
 async function findSheet<Header extends HeadingRow>(
   workbook: Uint8Array,
@@ -96,21 +90,18 @@ async function findSheet<Header extends HeadingRow>(
 ): Promise<FoundTable<Header> | Finding> {
   const score = (table: FoundTable<Header> | Finding): number => {
     if (!(table instanceof Finding)) return kind.score(table.header);
-    // `findHeader` gives its error a line only if it has found a heading row.
-    return table.details.line === undefined ? 0 : faultyHeadingRowScore;
+    // An error has a line only if a heading row was found. Such a sheet ties with an ordinary table.
+    return table.details.line === undefined ? 0 : 2;
   };
   const allSheets = await readWorkbook(workbook);
   if ("problem" in allSheets) return finding.unreadableFile`${allSheets.problem}`;
-  const { answers } = options.job;
-  const skipsHiddenSheets = answers.get("hidden-sheet") === "skip";
-  const skipsHiddenColumns = answers.get("hidden-columns") === "skip";
-  const skipsHiddenRows = answers.get("hidden") === "skip";
-  const sheets = allSheets.filter((one) => one.bytes.length > 0 && !(one.isHidden && skipsHiddenSheets));
+  const skips = (question: string): boolean => options.job.answers.get(question) === "skip";
+  const sheets = allSheets.filter((one) => one.bytes.length > 0 && !(one.isHidden && skips("hidden-sheet")));
   if (sheets.length === 0) return finding.unreadableFile`The workbook is empty.`;
   const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
   for (const sheet of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
-    const bytes = skipsHiddenColumns ? await withoutHiddenColumns(sheet, kind.internalHeading) : sheet.bytes;
+    const bytes = skips("hidden-columns") ? await visibleColumns(sheet, kind.internalHeading) : sheet.bytes;
     tables.push({ sheet, table: findTableInText(bytes, "utf-8", kind, true) });
     await setImmediate();
   }
@@ -130,13 +121,13 @@ async function findSheet<Header extends HeadingRow>(
   if (table instanceof Finding) return table;
   const isChosen = options.sheet !== undefined;
   const others = isChosen ? [] : sheets.filter((other) => other !== sheet);
+  const header = skips("hidden") ? { ...table.header, omittedLines: sheet.hiddenLines } : table.header;
   // A hidden sheet that the user has chosen by name does not count as hidden.
-  const header = skipsHiddenRows ? { ...table.header, omittedLines: sheet.hiddenLines } : table.header;
   return { ...table, header, sheet: { ...sheet, others, isHidden: sheet.isHidden && !isChosen } };
 }
 
 /** Empties the cells of the hidden columns, so that the other columns keep their indexes. */
-async function withoutHiddenColumns(
+async function visibleColumns(
   { bytes, hiddenColumns }: SheetText,
   keptHeading?: string,
 ): Promise<Uint8Array> {

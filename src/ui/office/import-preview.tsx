@@ -79,12 +79,10 @@ export function PlanSection(props: {
   const { plan, lacksLocation, controls, carryOut } = props;
   const { money } = useOffice();
   const { added, changed, problemCount, keptStocks, unknownItems, unknownCount = 0 } = plan;
+  // An item has its units under `quantity`, or under keys such as `quantity @ north`.
   const totalUnitsText = ({ values }: PlannedChange): string => {
-    // An item has its units under `quantity`, or under keys such as `quantity @ north`.
-    const quantities = Object.entries(values)
-      .filter(([field]) => field.startsWith("quantity"))
-      .map(([, quantity]) => Number(quantity));
-    return quantities.length > 0 ? formatInteger(sum(quantities)) : "";
+    const fields = Object.keys(values).filter((field) => field.startsWith("quantity"));
+    return fields.length > 0 ? formatInteger(sum(fields.map((field) => Number(values[field])))) : "";
   };
   const newItems = plan.changes.filter(({ kind }) => kind === "added");
   const canImport = problemCount === 0 && added + changed > 0 && !lacksLocation;

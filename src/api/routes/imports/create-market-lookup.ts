@@ -9,10 +9,7 @@ import type { Query } from "../../../protocol/reads/read-request.ts";
 import { type TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
 
-/**
- * The results may be stale by the time the import is submitted, which is safe because the market detects changed items
- * then.
- */
+/** The results may be stale when the import is submitted. That is safe, because the market detects changed items. */
 export function createMarketLookup(reads: TableReads): MarketLookup {
   /** Runs one kind of query, and decodes each result with the codec `row`. The kind `matching` returns items. */
   async function lookUp<Row>(
@@ -32,10 +29,8 @@ export function createMarketLookup(reads: TableReads): MarketLookup {
     // split in two. The keys are numbered across all lists: one half takes the even numbers, and the other the odd.
     const lookUpHalf = (parity: number) => {
       let index = 0;
-      const entries = Object.entries(keys).map(([name, all]) => [
-        name,
-        all.filter(() => index++ % 2 === parity),
-      ]);
+      const halve = (all: readonly unknown[]) => all.filter(() => index++ % 2 === parity);
+      const entries = Object.entries(keys).map(([name, all]) => [name, halve(all)]);
       return lookUp(kind, Object.fromEntries(entries), row);
     };
     return [...(await lookUpHalf(0)), ...(await lookUpHalf(1))];

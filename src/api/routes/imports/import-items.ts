@@ -86,8 +86,7 @@ export class ItemImporter {
       : await this.#submit(http, planned, options);
     if (isError(outcome)) {
       if (earlierDelivery) return respondProblem(http, outcome);
-      // The market may have refused because another request has just added a delivery with this name. The import then
-      // starts again. The new plan finds that delivery, so this request is answered like any repeated delivery.
+      // Another request may just have added a delivery of this name. A new plan then treats this one as a repetition.
       const isRefusal = outcome.status < 500;
       if (deliveryName && isRefusal && (await readDelivery(await TableReads.open(context), deliveryName)))
         return this.#importFile(http, bytes, options);
@@ -111,15 +110,11 @@ export class ItemImporter {
     return await submitImport(context, writer.parts, actor, dryRun, planned.delivery?.deliveryToStore);
   }
 
-  /**
-   * Handles a delivery whose name the market already knows. Nothing is added again. If the file is valid but differs
-   * from the `earlier` delivery, the result is an error which says that the name is taken.
-   */
+  /** Adds nothing for a delivery whose name the market knows. A valid file with other rows is refused. */
   async #skipDelivery(planned: PlannedImport, earlier: AddedDelivery, dryRun: boolean): Promise<Outcome> {
     if (planned.plan.findings.problemCount === 0 && planned.delivery?.differsFromEarlier)
       return importRefusalProblem(this.#context, nameTakenBy(earlier));
-    // The earlier import may be only partly applied: its request may still be running, or its front-end may have died.
-    // Apply the rest before answering.
+    // The earlier import may be only partly applied, if its request is still running or its front-end has died.
     return dryRun ? undefined : await applyCommittedImport(this.#context);
   }
 }

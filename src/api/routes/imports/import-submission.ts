@@ -76,9 +76,8 @@ export async function submitImport(
     if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
     if (reply?.kind !== "import") return notImportedProblem;
   }
-  const reply = await submitWithRequestId(context, (id) => {
-    return { kind: "commit-import", id, ...sharedFields, parts: parts.length, ...(delivery && { delivery }) };
-  });
+  const commit = { ...sharedFields, parts: parts.length, ...(delivery && { delivery }) };
+  const reply = await submitWithRequestId(context, (id) => ({ kind: "commit-import", id, ...commit }));
   if (reply?.kind === "refused") return importRefusalProblem(context, reply.refusal);
   if (isDryRun) return reply?.kind === "import" ? reply.position : notImportedProblem;
   return reply?.kind === "import" ? applyCommittedImport(context) : importOutcomeUnknownProblem;
@@ -88,9 +87,7 @@ export async function submitImport(
 export async function applyCommittedImport(context: ChangeContext): Promise<Position | Problem> {
   for (const deadlineMs = context.now() + importLimits.applyWaitMs; context.now() < deadlineMs; ) {
     const reply = await submitCommand(context, { kind: "apply-import" });
-    if (reply?.kind !== "import") continue;
-    const { parts: remainingParts, position } = reply;
-    if (remainingParts === 0) return position;
+    if (reply?.kind === "import" && reply.parts === 0) return reply.position;
   }
   return importOutcomeUnknownProblem;
 }

@@ -18,7 +18,6 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
   const { totals, findings, preview, skippedUnknown: unknown } = plan;
   const doubtfulLocations = [...locations.unknownNames];
   const { encoding, sheet } = file.table;
-  const isRepeatedDelivery = delivery?.earlier !== undefined;
   const columns = Object.fromEntries([
     ...Array.from(file.columns, ([column, heading]) => [columnOptionName(column), heading] as const),
     ...file.perLocationColumns.map(({ name, heading }) => [`quantity @ ${name}`, heading] as const),
@@ -36,7 +35,7 @@ export function buildImportSummary({ file, plan, locations, delivery }: PlannedI
     ...(unknown.count > 0 && { unknownCount: unknown.count, unknownItems: unknown.rows }),
     ...(doubtfulLocations.length > 0 && { doubtfulLocations }),
     ...(delivery && { delivery: deliverySummary(delivery) }),
-    addedLocations: isRepeatedDelivery ? [] : locations.added,
+    addedLocations: delivery?.earlier ? [] : locations.added,
     format: file.shop?.name ?? (isOwnExport(file.table.header) ? "bazaar" : "table"),
     sheet: sheet?.name,
     encoding,

@@ -21,6 +21,8 @@ export interface WorkbookContents {
   readonly needsCalculation: boolean;
 }
 
+const decodeEscape = (_: string, hex: string): string => String.fromCharCode(Number(`0x${hex}`));
+
 /**
  * Returns an XML visitor that calls `take` with the text of each `element`, such as a cell (`c`) or a shared string
  * (`si`). The text is in the child elements `t` and `v`. The element `is` begins an inline string, which discards any
@@ -42,10 +44,7 @@ export function elementValueVisitor(element: string, take: (value: string) => vo
     close(name) {
       isValue = false;
       if (name === "rPh") isPhonetic = false;
-      if (name === element)
-        take(
-          value.replace(/_x([\dA-Fa-f]{4})_/g, (_, hex: string) => String.fromCharCode(Number(`0x${hex}`))),
-        );
+      if (name === element) take(value.replace(/_x([\dA-Fa-f]{4})_/g, decodeEscape));
     },
   };
 }
@@ -56,14 +55,10 @@ export const isTrue = (value: string | undefined): boolean => value === "1" || v
  * Reads where the parts are to which the part `source` refers. The empty `source` is the archive itself, which refers
  * to its main part. `pathsById` has the worksheets, and `pathsByType` the other parts.
  */
-async function readRelations(
-  read: ReadPart,
-  source: string,
-): Promise<Record<"pathsById" | "pathsByType", ReadonlyMap<string | undefined, string>>> {
+async function readRelations(read: ReadPart, source: string) {
   const { dir, base } = posix.parse(source);
   const relationsPath = posix.join(dir, "_rels", `${base}.rels`);
-  const pathsById = new Map<string | undefined, string>();
-  const pathsByType = new Map<string | undefined, string>();
+  const [pathsById, pathsByType] = [new Map<string | undefined, string>(), new Map<string, string>()];
   await read(relationsPath, {
     open(_, attribute) {
       const path = posix.resolve("/", dir, attribute("Target") ?? "").slice(1);

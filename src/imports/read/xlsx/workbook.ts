@@ -13,14 +13,12 @@ export const isWorkbook = (bytes: Uint8Array): boolean =>
 export async function readWorkbook(bytes: Uint8Array): Promise<readonly SheetText[] | { problem: string }> {
   const limits = { maxOldGenerationSizeMb: workbookLimits.heapMiB, maxYoungGenerationSizeMb: 16 };
   const thread = startThread(moduleUrl("./workbook-thread.ts", import.meta.url), bytes, limits);
-  const tooLargeProblem = {
-    problem: `The workbook is too large or too complex to be read. ${saveAsCsvAdvice}`,
-  };
+  const tooLarge = { problem: `The workbook is too large or too complex to be read. ${saveAsCsvAdvice}` };
   const { promise, resolve, reject } = Promise.withResolvers<readonly SheetText[] | { problem: string }>();
-  const timer = setTimeout(() => resolve(tooLargeProblem), workbookLimits.readMs);
+  const timer = setTimeout(() => resolve(tooLarge), workbookLimits.readMs);
   thread.on("message", resolve);
   thread.on("error", (error: NodeJS.ErrnoException) =>
-    error.code === "ERR_WORKER_OUT_OF_MEMORY" ? resolve(tooLargeProblem) : reject(error),
+    error.code === "ERR_WORKER_OUT_OF_MEMORY" ? resolve(tooLarge) : reject(error),
   );
   try {
     return await promise;
