@@ -32,10 +32,9 @@ import {
 import type { ColumnField } from "./columns/user-column-mapping.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
 import type { ItemFileOptions } from "./item-file.ts";
-import { isExport, productIdIndexOf, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
-import { detectTableLayout } from "./table-layout.ts";
+import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
-type ItemDoubt = Doubt<ColumnField>;
+export type ItemDoubt = Doubt<ColumnField>;
 type Cells = readonly string[];
 
 /** A longer cell is no number, and no name of a location. */
@@ -50,8 +49,8 @@ function unmappedIndexes(header: TableHeader): number[] {
   const read = new Set([
     ...[...header.mapping.byField.values()].flat(),
     ...quantityColumnIndexes(header),
-    ...detectTableLayout(header).variantColumnIndexes,
-    productIdIndexOf(header),
+    header.parentIndex,
+    header.productIdIndex,
     header.headings.indexOf(onHandAtExportHeading),
   ]);
   return [...header.headings.keys()].filter((i) => !read.has(i));

@@ -11,8 +11,8 @@ import type { Pair } from "../cells/pair-list.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
 import type { FieldTexts } from "./columns/item-fields.ts";
 import { optionsLabel, variantName } from "./columns/item-row.ts";
+import { shortenWithWarning } from "./columns/read-item-row.ts";
 import type { PossibleNames } from "./columns/row-identity.ts";
-import { shortenWithWarning } from "./columns/row-texts.ts";
 import type { ShopItem } from "./shops/shop-format.ts";
 
 const { nameCodePoints, optionsPerItem } = requestLimits;

@@ -1,141 +1,159 @@
 /**
- * Opens an uploaded file of items: finds its table, checks the table as a whole, and returns an `ItemFile`, which
- * yields the parsed rows. A problem is returned or yielded as a `Finding`. For example:
- *
- *     Item   Price   Qty      `columns` maps the item fields `name`, `price` and `quantity` to these headings
- *     Mug    4.50    3        a row with the name `Mug`, the price 450 (in cents) and the quantity 3
- *     Bowl   abc     5        a `Finding` about the price in line 3
+ * Opens an uploaded file of items: finds its table, settles its columns, surveys its rows in one pass, and returns an
+ * `ItemFile`, which yields the parsed rows.
  */
 
-import { defaultLocation } from "../../market/items/item-stock.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import type { DecimalMark } from "../cells/numbers.ts";
-import { Finding } from "../findings/finding.ts";
-import { addsToStock, baseKindOf, changesOnlyStock, isReceiveOrCount, unanswered } from "../findings/job.ts";
+import { Finding, finding } from "../findings/finding.ts";
+import { addsToStock, baseKindOf, changesOnlyStock, unanswered } from "../findings/job.ts";
 import { WarningCollector } from "../findings/warning-collector.ts";
-import { columnQuestion } from "../map/column-question.ts";
+import { type ColumnTable, columnQuestion, describeColumns } from "../map/column-question.ts";
+import { normalizeHeading } from "../map/heading-key.ts";
 import { headingsQuestion } from "../map/heading-search.ts";
 import { confirmDoubts } from "../map/mapping.ts";
-import { dataRecords } from "../read/data-records.ts";
-import { type FoundTable, findTable } from "../read/found-table.ts";
-import { hiddenRowsQuestion } from "../read/hidden-parts.ts";
-import { findColumnDoubts, firstLocationsDoubt, optionDoubts } from "./column-doubts.ts";
+import { findTable, unreadSheetWarnings } from "../read/found-table.ts";
+import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../read/hidden-parts.ts";
+import { findColumnDoubts, firstLocationsDoubt, type ItemDoubt, optionDoubts } from "./column-doubts.ts";
 import { numberFields } from "./columns/item-fields.ts";
-import { findDecimalMark } from "./decimal-mark.ts";
-import { describeItemColumns, describeTable } from "./describe-table.ts";
-import { type ReadContext, readRows } from "./file-rows.ts";
+import { surveyDecimalMarks } from "./decimal-mark.ts";
+import { readRows } from "./file-rows.ts";
 import { headerProblem } from "./header-problem.ts";
 import type { ItemFile, ItemFileOptions } from "./item-file.ts";
 import { mergeLocationRows } from "./location-rows.ts";
 import { otherJobQuestion } from "./other-job-question.ts";
-import { type ConversionOptions, prepareRowConversion, type RowConversion } from "./row-conversion.ts";
-import { rowLimitProblem } from "./row-limit.ts";
-import { mergedUnitsProblem, withStoredNumbers } from "./sheet-numbers.ts";
-import { createNonItemDetector, createStockDetailsReader } from "./stock-rows.ts";
+import { createRowConverter, type RowConverter } from "./row-converter.ts";
+import { itemRecords, mergedUnitsProblem } from "./sheet-numbers.ts";
 import {
-  isOwnExport,
+  type ItemTable,
   itemTableKind,
   mapItemColumns,
-  productIdIndexOf,
-  type TableHeader,
+  mappedIndexes,
+  quantityMeanings,
 } from "./table-header.ts";
 import { unitsQuestion } from "./units-question.ts";
 
 /** Returns the file with its rows ready to read, or the refusal or the questions that prevent reading them. */
-export async function openItemFile(bytes: Uint8Array, given: ItemFileOptions): Promise<ItemFile | Finding[]> {
-  const { job, currency, userColumnMapping = new Map() } = given;
-  const table = await findItemTable(bytes, { ...given, userColumnMapping });
+export async function openItemFile(
+  bytes: Uint8Array,
+  options: ItemFileOptions,
+): Promise<ItemFile | Finding[]> {
+  const { job, currency } = options;
+  const table = await findItemTable(bytes, options);
   if (table instanceof Finding) return [table];
   const { header } = table;
-  const tooManyRows = await rowLimitProblem(table);
-  if (tooManyRows !== undefined) return [tooManyRows];
-
+  const { shop, columns, headings } = header;
   const kind = baseKindOf(job);
-  const questions = unanswered(job, [
+  const questions = [
     hiddenRowsQuestion(table),
     otherJobQuestion(kind === "track" ? "edit" : kind, table, currency),
-  ]);
-  const doubts = await findColumnDoubts(table, given);
-  const aboutColumns = columnQuestion(table, await describeItemColumns(table, doubts));
-  const readsNumbers = aboutColumns !== undefined || numberFields.some((field) => header.columns.has(field));
+  ];
+  const aboutColumns = columnQuestion(table, await describe(table, await findColumnDoubts(table, options)));
+  const readsNumbers = aboutColumns !== undefined || numberFields.some((field) => columns.has(field));
   const unsettled = [aboutColumns ?? [], headingsQuestion(header, job, readsNumbers)].flat();
-  if (unsettled.length > 0) return [...unsettled, ...questions];
-  const problem = headerProblem(header, currency, given.location);
-  if (problem !== undefined) return [problem.at(header.line).withHeadingsToChoose(header.headings)];
-  const merged = mergedUnitsProblem(table);
-  if (merged !== undefined) return [merged];
-  if (kind !== "edit") questions.push(...unanswered(job, [await unitsQuestion(table, given)]));
+  if (unsettled.length > 0) return [...unsettled, ...unanswered(job, questions)];
+  const problem =
+    headerProblem(header, currency, options.location)?.at(header.line).withHeadingsToChoose(headings) ??
+    mergedUnitsProblem(table);
+  if (problem !== undefined) return [problem];
 
-  // Each call starts a new pass over the file. A record is one row as a list of cells.
-  const records = () => (header.isSheet ? withStoredNumbers(dataRecords(table), header) : dataRecords(table));
-  const decimalMark = given.decimalMark ?? (await findDecimalMark(records(), header, given));
-  if (decimalMark instanceof Finding) return [decimalMark];
-  // A later stage adds up an item's rows in a delivery or a count, except in a shop's export, which groups them itself.
-  const addsUpRows = addsToStock(job) || (job.kind === "count" && header.shop === undefined);
-  const options = { ...given, userColumnMapping, addsUpRows, decimalMark };
-  const conversion = await prepareRowConversion(records, header, options);
+  // `plan` adds up an item's rows in a delivery or a count, except in a shop's export, which groups them itself.
+  const addsUpRows = addsToStock(job) || (job.kind === "count" && !shop);
+  const converter = createRowConverter(header, job, addsUpRows);
+  const mark = await surveyRows(table, converter, options);
+  if (mark instanceof Finding) return [mark];
+  if (shop) for await (const record of itemRecords(table)) converter.addSource(record);
+  if (kind !== "edit") questions.push(await unitsQuestion(table, options));
   const rowWarnings = new WarningCollector();
-  const rows = readRows(records(), createReadContext(header, conversion, rowWarnings, options));
-  // With a `location` column, an item may have a row for each location: `Mug, north, 3` and `Mug, south, 5`.
-  const mergesRows = header.columns.has("location") && !addsUpRows;
+  const rows = readRows(table, converter, rowWarnings, { ...options, mark, addsUpRows });
+  const indexesRead = (): number[] => [...mappedIndexes(header), ...converter.indexesRead];
+  // Staff do not edit the column `as exported`, so they may hide it.
+  const hiddenColumns = () =>
+    hiddenColumnsQuestion(
+      table,
+      indexesRead().filter((i) => i !== columns.get("exported")),
+    );
   return {
-    ...describeTable(table, conversion, options, questions),
-    columnTable: await describeItemColumns(table, [], conversion.columnIndexesRead()),
+    table,
+    shop: shop?.format,
+    groupsRowsIntoProducts: shop !== undefined,
+    sources: converter.sources,
+    columns: new Map(Array.from(columns, ([field, i]) => [field, headings[i] || `${i + 1}`])),
+    perLocationColumns: header.perLocationColumns,
+    quantityMeaningAt: quantityMeanings(header),
+    skusAreProductIds:
+      !header.mapping.named.byField.has("sku") &&
+      /product ?id/.test(normalizeHeading(headings[columns.get("sku") ?? -1] ?? "")),
+    ignoredColumns() {
+      const read = new Set(indexesRead());
+      return headings.filter((heading, i) => heading !== "" && !read.has(i));
+    },
+    columnTable: await describe(table, [], indexesRead()),
+    warnings: () => unreadSheetWarnings(table),
+    questions: () => unanswered(job, [...questions, hiddenSheetQuestion(table), hiddenColumns()]),
     rowWarnings,
-    rows: mergesRows ? await mergeLocationRows(rows) : rows,
+    rows: columns.has("location") && !addsUpRows ? await mergeLocationRows(rows) : rows,
   };
 }
 
 /** Asks about the columns that may tell variants apart. Call it if a row would change an item that only a name finds. */
 export async function optionColumnsQuestion({ table }: ItemFile): Promise<Finding | undefined> {
   const doubts = await confirmDoubts(table, table.header.mapping, optionDoubts(table.header));
-  return columnQuestion(table, await describeItemColumns(table, doubts));
+  return columnQuestion(table, await describe(table, doubts));
 }
 
-async function findItemTable(
-  bytes: Uint8Array,
-  options: ItemFileOptions & Pick<ConversionOptions, "userColumnMapping">,
-): Promise<FoundTable<TableHeader> | Finding> {
+async function findItemTable(bytes: Uint8Array, options: ItemFileOptions): Promise<ItemTable | Finding> {
   const table = await findTable(bytes, itemTableKind(options), options);
   if (table instanceof Finding || !changesOnlyStock(options.job)) return table;
   // A delivery or a count adds no locations. So in a market that has none, its column `Location` names bins.
-  const [namesPlaces] = await confirmDoubts(
+  const [namesBins] = await confirmDoubts(
     table,
     table.header.mapping,
     firstLocationsDoubt(table.header, options),
   );
-  const header = namesPlaces ? mapItemColumns(table.header, options, true) : table.header;
+  const header = namesBins ? mapItemColumns(table.header, options, true) : table.header;
   return header instanceof Finding ? header : { ...table, header };
 }
 
-function createReadContext(
-  header: TableHeader,
-  { converter }: RowConversion,
-  warnings: WarningCollector,
-  options: ItemFileOptions & ConversionOptions & { readonly decimalMark: DecimalMark },
-): ReadContext {
-  const { currency, decimals, decimalMark, job, addsUpRows, skipUnknown = false } = options;
-  // A plain delivery note or count sheet may have rows that are not items, such as `Total, 120` or a remark.
-  const mayHaveTotals = isReceiveOrCount(job) && header.shop === undefined;
-  // *Stock details* are further cells of a row in a delivery or a count, such as its shelf and its unit of measure.
-  const needsStockDetails = job.kind !== "edit" && !isOwnExport(header);
-  return {
-    header,
-    productIdIndex: productIdIndexOf(header),
-    rowFormat: {
-      currency,
-      decimals,
-      mark: decimalMark,
-      location: options.location ?? defaultLocation,
-      // Shops write an oversold item's stock as a negative number. If this is allowed, the number is read as 0.
-      allowsNegativeStocks: !addsUpRows && !isOwnExport(header),
-      // Words such as `In stock` cannot be added up, so they are an error.
-      requiresNumbers: addsUpRows,
-      roundsPrices: header.shop?.format.roundsPrices === true,
-    },
-    converter,
-    warnings,
-    skipUnknown,
-    nonItemDetector: mayHaveTotals ? createNonItemDetector(header, addsToStock(job)) : undefined,
-    stockDetailsReader: needsStockDetails ? createStockDetailsReader(header, options) : undefined,
-  };
+/** Shows all rows to the converter, and returns the decimal mark. The limit of items bounds the converter's memory. */
+async function surveyRows(
+  table: ItemTable,
+  converter: RowConverter,
+  options: ItemFileOptions,
+): Promise<DecimalMark | Finding> {
+  const [{ columns }, { itemsMax }] = [table.header, requestLimits];
+  const marks = options.decimalMark ? undefined : surveyDecimalMarks(table.header, options);
+  // With a column of locations, an item may have a row for each.
+  const keyIndexes = (["sku", "name", "product"] as const).flatMap((field) => columns.get(field) ?? []);
+  const items = new Set<string>();
+  let count = 0;
+  for await (const record of itemRecords(table)) {
+    count = columns.has("location")
+      ? items.add(keyIndexes.map((i) => record.cells[i]).join("\n")).size
+      : count + 1;
+    if (count > itemsMax)
+      return finding.tooLarge`The file has more than ${itemsMax} rows, which is the maximum number of items in a market. Delete the rows that you do not need, or split the file if many of them are not items.`;
+    marks?.add(record);
+    converter.scan(record);
+  }
+  if (count === 0) return finding.unreadableFile`There are no rows below the column names.`;
+  return options.decimalMark ?? marks?.result() ?? ".";
+}
+
+function describe(
+  table: ItemTable,
+  doubts: readonly ItemDoubt[],
+  alsoRead: readonly number[] = [],
+): Promise<ColumnTable> {
+  const { vocabulary, mapping, perLocationColumns, restrictions, shop, headings } = table.header;
+  const otherMeanings = new Map([
+    ...alsoRead.map((i) => [i, shop?.format.name ?? normalizeHeading(headings[i] ?? "")] as const),
+    ...restrictions
+      .filter(({ sets }) => sets.length > 0)
+      .map(({ columnIndex }) => [columnIndex, "status"] as const),
+    ...perLocationColumns.map(
+      ({ columnIndex, name }) => [columnIndex, `quantity @ ${name.slice(0, 100)}`] as const,
+    ),
+  ]);
+  return describeColumns(table, vocabulary, mapping, doubts, otherMeanings);
 }

@@ -2,10 +2,10 @@
 
 import { unambiguousNumber } from "../cells/numbers.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import type { FoundTable } from "../read/found-table.ts";
+import { dataRecords } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { numberFields } from "./columns/item-fields.ts";
-import type { TableHeader } from "./table-header.ts";
+import type { ItemTable, TableHeader } from "./table-header.ts";
 
 /** The indexes of the columns of these fields, and of the quantities of single locations. */
 export const numberColumns = (
@@ -16,13 +16,14 @@ export const numberColumns = (
   ...perLocationColumns.map(({ columnIndex }) => columnIndex),
 ];
 
+/** Starts a pass over the rows of a table of items. */
+export const itemRecords = (table: ItemTable): AsyncIterable<TableRecord> =>
+  table.header.isSheet ? withStoredNumbers(table) : dataRecords(table);
+
 /** Replaces each number cell's shown text by its stored number. A price keeps the currency of its format. */
-export async function* withStoredNumbers(
-  records: AsyncIterable<TableRecord>,
-  header: TableHeader,
-): AsyncIterable<TableRecord> {
-  const [indexes, priceIndex] = [numberColumns(header), header.columns.get("price")];
-  for await (const record of records) {
+async function* withStoredNumbers(table: ItemTable): AsyncIterable<TableRecord> {
+  const [indexes, priceIndex] = [numberColumns(table.header), table.header.columns.get("price")];
+  for await (const record of dataRecords(table)) {
     const cells = [...record.cells];
     for (const i of indexes) {
       const { number, currency } = record.values?.[i] ?? {};
@@ -33,7 +34,7 @@ export async function* withStoredNumbers(
 }
 
 /** Refuses a quantity that is merged over several rows. Reading it in each row could count its units several times. */
-export function mergedUnitsProblem({ sheet, header }: FoundTable<TableHeader>): Finding | undefined {
+export function mergedUnitsProblem({ sheet, header }: ItemTable): Finding | undefined {
   for (const columnIndex of numberColumns(header, ["quantity"])) {
     const line = sheet?.mergedColumns.get(columnIndex) ?? 0;
     if (line > header.line)

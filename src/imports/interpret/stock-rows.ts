@@ -1,135 +1,85 @@
-/**
- * Helps to read the rows of an imported delivery note or count sheet. It recognizes the rows that are totals or remarks
- * instead of items. It also reads a row's *stock details*, which later stages check: its *bin* (its shelf within a
- * location), its unit of measure, and its *labels* (every cell that names the item, such as the sku, name or barcode).
- */
+/** Reads what only the rows of a delivery note or a count sheet have: totals, bins, units of measure and further codes. */
 
 import { foldName } from "../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { totalWordPattern } from "../cells/total-words.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
 import type { ItemFileRow } from "./columns/item-row.ts";
 import { onHandAtExportHeading } from "./columns/quantity-meaning.ts";
-import { textCharactersMax } from "./columns/row-texts.ts";
+import { textCharactersMax } from "./columns/read-item-row.ts";
 import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings.ts";
 import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
-export type StockDetailsReader = (
-  cells: Cells,
-) => Pick<ItemFileRow, "bin" | "binLocation" | "labels" | "onHandAtExport" | "unitOfMeasure">;
-export type NonItemDetector = (cells: Cells) => { readonly skipReason: string } | Finding | undefined;
 
-/** Maximum number of columns that are read for each kind of stock detail. This bounds the work for each row. */
+/** The most columns that are read as bins, and as labels. This bounds the work for each row. */
 const columnsMax = 8;
 
-/** Returns the row's cell at this index, or an empty text if the file lacks the column or the row lacks the cell. */
-const cellAt = (cells: Cells, columnIndex: number | undefined): string =>
-  columnIndex === undefined ? "" : (cells[columnIndex] ?? "");
-
-/** The text that names a row's item: its sku, or else its name, or else its product. */
-export const itemText = (cells: Cells, { columns }: TableHeader): string =>
-  cellAt(cells, columns.get("sku")) ||
-  cellAt(cells, columns.get("name")) ||
-  cellAt(cells, columns.get("product"));
-
-/**
- * Whether a row is about an item. In a shop platform's export (`header.shop`), every row counts, because a variant's
- * row may have neither a name nor a sku.
- */
-export function isItemRow(cells: Cells, header: TableHeader): boolean {
-  const item = itemText(cells, header);
-  return header.shop !== undefined || (item !== "" && !totalWordPattern.test(item));
+/** The text that names a row's item. It is empty for a total. */
+export function itemText(cells: Cells, { columns }: TableHeader): string {
+  const at = (field: "sku" | "name" | "product") => cells[columns.get(field) ?? -1];
+  return (at("sku") || at("name") || at("product") || "").replace(totalWordPattern, "");
 }
 
-/**
- * Returns a function that reads a row's stock details. The labels are in this order: sku, name, and then the others.
- * `location` is the location for rows that name none. The market's `currency` is needed only to recognize headings.
- */
-export function createStockDetailsReader(
-  header: TableHeader,
-  { currency, location }: { readonly currency: string; readonly location?: string | undefined },
-): StockDetailsReader {
-  const { readableHeadings: headings, columns } = header;
-  const meaningOf = createHeadingRecognizer(currency);
-  const locationAndQuantityIndexes = [columns.get("location"), ...quantityColumnIndexes(header)];
-  const findColumns = (test: (heading: string) => boolean): number[] =>
-    headings
-      .flatMap((heading, i) => (!locationAndQuantityIndexes.includes(i) && test(heading) ? i : []))
-      .slice(0, columnsMax);
-  const binIndexes = (header.mapping.byField.get("bin") ?? []).slice(0, columnsMax);
-  // An export of Bazaar or a shop platform states the stock in the units in which it is sold, whatever they are.
-  const unitOfMeasureIndexes = isExport(header) ? [] : (header.mapping.byField.get("unit") ?? []);
-  const otherLabelIndexes = findColumns(
-    (heading) => ["sku", "name", "description"].includes(meaningOf(heading) ?? "") || isCodeHeading(heading),
-  );
+/** `location` is that of the rows that name none. */
+export function createStockDetailsReader(header: TableHeader, location: string | undefined) {
+  const { readableHeadings: headings, columns, mapping, vocabulary, shop } = header;
+  const binIndexes = (mapping.byField.get("bin") ?? []).slice(0, columnsMax);
+  // An export states the stock in the units in which it is sold.
+  const unitIndexes = isExport(header) ? [] : (mapping.byField.get("unit") ?? []);
+  const taken = [columns.get("location"), ...quantityColumnIndexes(header)];
+  const isLabel = (heading: string, i: number): boolean =>
+    !taken.includes(i) &&
+    (["sku", "name", "description"].includes(vocabulary.meaningOf(heading)?.field ?? "") ||
+      isCodeHeading(heading));
+  const others = headings.flatMap((heading, i) => (isLabel(heading, i) ? i : [])).slice(0, columnsMax);
+  // The titles in a shop's export name products, and not their variants.
+  const labelIndexes = shop
+    ? []
+    : [...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], others].flat())];
   const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
-  const labelIndexes = [
-    ...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], otherLabelIndexes].flat()),
-  ];
-  return (cells) => {
-    const text = (i: number | undefined): string => cellText(cellAt(cells, i).slice(0, textCharactersMax));
+  return (cells: Cells): Partial<ItemFileRow> => {
+    const text = (i = -1): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(binIndexes.map(text).join(" ")).trim();
     const binLocation = text(columns.get("location")) || location;
-    // Only a unit of measure such as `kg` is kept. A unit such as `pcs` means single pieces, and needs no check.
-    // A pack such as `box` is left to `unitsQuestion`, which asks the user about it.
-    const unitOfMeasure = unitOfMeasureIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
-    // A shop platform's export gets no labels, because its titles name products and not their variants.
-    const filledLabelIndexes = header.shop ? [] : labelIndexes.filter((i) => cells[i]);
+    // `unitsQuestion` asks about packs.
+    const unitOfMeasure = unitIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
     const onHandAtExport = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
     return {
       ...(onHandAtExport !== undefined && { onHandAtExport }),
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       ...(unitOfMeasure && { unitOfMeasure }),
-      labels: filledLabelIndexes.map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
+      labels: labelIndexes
+        .filter((i) => cells[i])
+        .map((i) => ({ heading: headings[i] ?? "", text: text(i) })),
     };
   };
 }
 
 /**
- * Returns a function that detects totals and remarks, and must be called for every row in order. That function returns
- * the reason for skipping the row, an error, or `undefined` for an ordinary row. A row that looks like a total is
- * skipped only if its units equal one of three sums of the rows above it: the sum of all rows, of the rows since the
- * last total, or of the last item's rows.
+ * Returns a function for every row in order, which gives the reason to skip a remark or a total. A total is skipped
+ * only if it is the sum of all rows above it, or of those since the last total.
  */
-export function createNonItemDetector(header: TableHeader, isDelivery: boolean): NonItemDetector {
-  const quantityIndexes = quantityColumnIndexes(header);
-  // These sums, `lastUnits` and `lastItem` cover only the ordinary rows that have been read so far.
-  const sums = { all: 0, sinceLastTotal: 0, ofLastItem: 0 };
-  let [lastUnits, lastItem] = [0, ""];
-  return (cells) => {
+export function createTotalsCheck(header: TableHeader, isDelivery: boolean) {
+  const indexes = quantityColumnIndexes(header);
+  let [all, sinceTotal, last] = [0, 0, { item: "", units: 0 }];
+  return (cells: Cells): string | Finding | undefined => {
     const item = itemText(cells, header);
-    const hasItem = isItemRow(cells, header);
-    if (!hasItem && !quantityIndexes.some((i) => /\p{N}/u.test(cells[i] ?? "")))
-      return { skipReason: "it has neither an item nor a quantity" };
-    const units = quantityIndexes.reduce((sum, i) => sum + (readInteger(cells[i] ?? "") ?? 0), 0);
-    // The row `MUG-1, Total, 12` names an item and also says "Total". A delivery must treat it as a total, or else the
-    // units would be added twice. A count sheet treats it as an ordinary row, because a later stage asks the user
-    // about items that are counted twice.
-    const saysTotal = (!hasItem || isDelivery) && cells.some((cell) => totalWordPattern.test(cell));
-    const looksLikeTotal = (): boolean => {
-      // `Total, 12` may stand anywhere, but `MUG-1, Total, 12` must follow the rows of MUG-1.
-      if (saysTotal) return !hasItem || item === lastItem;
-      // Spreadsheets name an item's subtotal as in `MUG-1 Total`. Removing the previous row's item leaves `Total`.
-      if (totalWordPattern.test(item.replace(`${lastItem} `, ""))) return true;
-      // A row with nothing but a quantity looks like a total. The exception is a quantity that equals the previous
-      // row's, because such a row may be an ordinary one whose item is missing.
-      return units !== lastUnits && cells.every((cell, i) => cell === "" || quantityIndexes.includes(i));
-    };
-    if (looksLikeTotal() && Object.values(sums).includes(units)) {
-      sums.sinceLastTotal = 0;
-      return { skipReason: "it is the sum of rows above" };
+    if (!item && !indexes.some((i) => /\p{N}/u.test(cells[i] ?? "")))
+      return "it has neither an item nor a quantity";
+    const units = indexes.reduce((sum, i) => sum + (readInteger(cells[i] ?? "") ?? 0), 0);
+    // `MUG-1, Total, 12` would be added twice in a delivery. A count asks about an item's several rows anyway.
+    const saysTotal = (!item || isDelivery) && cells.some((cell) => totalWordPattern.test(cell));
+    // A bare number that repeats the row above may be a row whose item is missing.
+    const isBare = units !== last.units && cells.every((cell, i) => cell === "" || indexes.includes(i));
+    if ((saysTotal ? !item || item === last.item : isBare) && (units === all || units === sinceTotal)) {
+      sinceTotal = 0;
+      return "it is the sum of rows above";
     }
-    // An item's row with 0 units adds nothing, so there the word is harmless.
-    if (saysTotal && (units > 0 || !hasItem))
+    if (saysTotal && (units > 0 || !item))
       return finding.totalRow`This row looks like a total, but is not the sum of the rows above it. If it is a total, check those rows, and delete this one. Otherwise delete that word.`;
-    sums.ofLastItem = item === lastItem ? sums.ofLastItem + units : units;
-    sums.all += units;
-    sums.sinceLastTotal += units;
-    lastUnits = units;
-    lastItem = item;
+    [all, sinceTotal, last] = [all + units, sinceTotal + units, { item, units }];
     return undefined;
   };
 }

@@ -19,8 +19,6 @@ import type { RowIdentity } from "./row-identity.ts";
 
 /** One row before parsing: the texts of its cells, by item field. */
 export interface RowCells {
-  /** Set if the row is ambiguous. The importer then reports this error, and does not parse the row. */
-  readonly problem?: Finding;
   /** The clues for finding the item. Parsing copies them into the `ItemFileRow`. */
   readonly identity?: RowIdentity;
   readonly cells: Readonly<FieldTexts>;

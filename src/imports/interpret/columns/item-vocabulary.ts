@@ -3,9 +3,9 @@
 import { changesOnlyStock, type Job } from "../../findings/job.ts";
 import { headingKey, normalizeHeading } from "../../map/heading-key.ts";
 import type { Meaning, Vocabulary } from "../../map/mapping.ts";
+import { isOptionHeading } from "../shops/option-columns.ts";
 import { createHeadingRecognizer } from "./heading-meaning.ts";
 import { canonicalHeading, type ItemField } from "./item-fields.ts";
-import { isOptionHeading } from "./option-headings.ts";
 import {
   isBinHeading,
   isItemCodeHeading,

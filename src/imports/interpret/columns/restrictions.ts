@@ -1,170 +1,97 @@
 /**
- * Recognises the columns of an imported file with which other shop systems restrict selling, such as `active` or
- * `Status`. A restriction is either applied (`Status` = `draft` retires and hides the item) or reported in a warning.
- * These columns lift only one restriction: they publish a *draft*, which is an item that is both retired and hidden.
+ * The columns with which other shop systems restrict selling, such as `active` or `Status`. A restriction is applied,
+ * or else reported. A *draft* is an item that is both retired and hidden.
  */
 
 import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
-import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { headingKey } from "../../map/heading-key.ts";
-import type { FieldTexts } from "./item-fields.ts";
+import type { ShopRow } from "../shops/shop-format.ts";
 import { columnRemedy, type UserColumnMapping } from "./user-column-mapping.ts";
 
 const effects = { retired: "retired", hidden: "hidden", maxPerOrder: "limited to one per order" } as const;
-type RestrictedField = keyof typeof effects;
+type Fields = readonly (keyof typeof effects)[];
 
-interface RestrictionRule {
-  /** Matches the heading in lower case, without spaces. */
-  readonly heading: RegExp;
-  /** Matches the cell values that leave the item on sale as usual. */
-  readonly unrestricted: RegExp;
-  /**
-   * How the restriction is applied: a cell that matches the pattern `cell` sets the item fields `columns` to `value`.
-   * If `read` is absent, or the cell does not match, a restricting cell only causes a warning.
-   */
-  readonly read?: {
-    readonly cell: RegExp;
-    readonly columns: readonly [RestrictedField, ...RestrictedField[]];
-    readonly value: string;
-  };
+export interface RestrictionColumn {
+  readonly columnIndex: number;
+  readonly heading: string;
+  /** The cells that leave the item on sale as usual. */
+  readonly free: RegExp;
+  /** A cell that matches `restricts` sets these fields. */
+  readonly sets: Fields;
+  readonly restricts: RegExp | undefined;
 }
 
-const headingPattern = (names: string): RegExp =>
-  new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
-const extendPattern = (pattern: RegExp, words: string): RegExp =>
-  new RegExp(`${pattern.source}|^(?:${words})$`, "i");
-const retireOnMatch = (cell: RegExp) => ({ cell, columns: ["retired"], value: "yes" }) as const;
-const unpublishOnMatch = (cell: RegExp) => ({ cell, columns: ["retired", "hidden"], value: "yes" }) as const;
-const onSalePattern = extendPattern(
+const named = (names: string): RegExp => new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
+const or = (pattern: RegExp, words: string): RegExp => new RegExp(`${pattern.source}|^(?:${words})$`, "i");
+const offSaleWords =
+  "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
+const offSale = or(saysNoPattern, offSaleWords);
+const onSale = or(
   saysYesPattern,
   "active|enabled|publish(?:ed)?|public|visible|live|available|in[ _]?stock|both|catalog, search",
 );
-const offSaleWords =
-  "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
-const offSalePattern = extendPattern(saysNoPattern, offSaleWords);
+const onSaleOrUnits = or(onSale, "[1-9][\\d.,]*");
+const draft = ["retired", "hidden"] as const;
+const activeHeadings =
+  "active|enabled|visible|published(?:ononlinestore)?|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato";
+const individualHeadings =
+  "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente";
+const availabilityHeadings =
+  /availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/;
+const minimumHeadings =
+  /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/;
+const limitHeadings =
+  /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/;
 
-/** The first rule that matches a heading applies. */
-const restrictionRules: readonly RestrictionRule[] = [
-  {
-    heading: headingPattern(
-      "active|enabled|visible|published(?:ononlinestore)?|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato",
-    ),
-    unrestricted: onSalePattern,
-    read: unpublishOnMatch(offSalePattern),
-  },
-  {
-    heading: headingPattern("(?:available)?forsale|sellable|allowpurchases"),
-    unrestricted: onSalePattern,
-    read: retireOnMatch(offSalePattern),
-  },
-  {
-    heading: headingPattern("discontinued|notforsale|gesperrt"),
-    unrestricted: saysNoPattern,
-    read: retireOnMatch(saysYesPattern),
-  },
-  {
-    heading: headingPattern(`${offSaleWords}|inaktiv`),
-    unrestricted: saysNoPattern,
-    read: unpublishOnMatch(saysYesPattern),
-  },
-  {
-    heading: headingPattern("(?:post)?status|statut"),
-    unrestricted: onSalePattern,
-    read: unpublishOnMatch(new RegExp(`^(?:${offSaleWords}|pending|hidden)$`, "i")),
-  },
-  {
-    heading: headingPattern(
-      "soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente|vendidoindividualmente",
-    ),
-    unrestricted: saysNoPattern,
-    read: { cell: saysYesPattern, columns: ["maxPerOrder"], value: "1" },
-  },
-  {
-    // An item that is kept off the web may still be sold at the till. The value `hidden` only keeps it out of lists.
-    heading: /visibili[td]|sichtbarkeit/,
-    unrestricted: extendPattern(onSalePattern, "[1-9][\\d.,]*"),
-    read: { cell: extendPattern(offSalePattern, "unavailable"), columns: ["hidden"], value: "yes" },
-  },
-  {
-    heading:
-      /availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|eninventario|existencias|vorrätig|stockstatus|online|activeonline)$/,
-    unrestricted: extendPattern(onSalePattern, "[1-9][\\d.,]*"),
-  },
-  {
-    heading: /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/,
-    unrestricted: extendPattern(saysNoPattern, "1(?:[.,]0+)?"),
-  },
-  {
-    heading:
-      /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/,
-    unrestricted: saysNoPattern,
-  },
+/** The first rule whose heading matches applies. */
+const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegExp, sets?: Fields])[] = [
+  [named(activeHeadings), onSale, offSale, draft],
+  [named("(?:available)?forsale|sellable|allowpurchases"), onSale, offSale, ["retired"]],
+  [named("discontinued|notforsale|gesperrt"), saysNoPattern, saysYesPattern, ["retired"]],
+  [named(`${offSaleWords}|inaktiv`), saysNoPattern, saysYesPattern, draft],
+  [named("(?:post)?status|statut"), onSale, new RegExp(`^(?:${offSaleWords}|pending|hidden)$`, "i"), draft],
+  [named(individualHeadings), saysNoPattern, saysYesPattern, ["maxPerOrder"]],
+  // An item that is kept off the web may still be sold at the till. The value `hidden` only keeps it out of lists.
+  [/visibili[td]|sichtbarkeit/, onSaleOrUnits, or(offSale, "unavailable"), ["hidden"]],
+  [availabilityHeadings, onSaleOrUnits],
+  [minimumHeadings, or(saysNoPattern, "1(?:[.,]0+)?")],
+  [limitHeadings, saysNoPattern],
 ];
 
-/** A column of the file that matches a rule. */
-export interface RestrictionColumn extends Pick<RestrictionRule, "unrestricted" | "read"> {
-  readonly columnIndex: number;
-  readonly heading: string;
-}
-
-/**
- * Finds the columns that restrict selling. `usedIndexes` are the columns that are already read for another purpose. If
- * the user has chosen or disabled the column for a field in `userMapping`, no rule may set that field. If it is the
- * rule's first field, the restriction only causes a warning.
- */
-export function findRestrictions(
+/** No rule sets a field whose column the user has named. If that is the rule's first field, it sets none. */
+export const findRestrictions = (
   headings: readonly string[],
-  usedIndexes: readonly number[],
-  userMapping: UserColumnMapping,
-): readonly RestrictionColumn[] {
-  return headings.flatMap((heading, columnIndex) => {
-    if (usedIndexes.includes(columnIndex)) return [];
+  answers: UserColumnMapping,
+): RestrictionColumn[] =>
+  headings.flatMap((heading, columnIndex) => {
     const key = headingKey(heading);
-    const rule = restrictionRules.find((one) => one.heading.test(key));
-    if (rule === undefined) return [];
-    const { unrestricted, read } = rule;
-    const column = { columnIndex, heading: heading.slice(0, 100), unrestricted };
-    if (read === undefined || userMapping.has(read.columns[0])) return column;
-    const [first, ...others] = read.columns;
-    const columns = [first, ...others.filter((field) => !userMapping.has(field))] as const;
-    return { ...column, read: { ...read, columns } };
-  });
-}
-
-/** Tells whether a column that could make the record's item a draft says that it is none. */
-export const saysPublished = (
-  record: readonly string[],
-  restrictions: readonly RestrictionColumn[],
-): boolean =>
-  restrictions.some(({ columnIndex, unrestricted, read }) => {
-    const cell = record[columnIndex] ?? "";
-    const canMakeDraft = read?.columns.includes("retired") && read.columns.includes("hidden");
-    return canMakeDraft && cell !== "" && unrestricted.test(cell);
+    const [, free, restricts, all = []] = rules.find(([pattern]) => pattern.test(key)) ?? [];
+    const sets = all[0] && answers.has(all[0]) ? [] : all.filter((field) => !answers.has(field));
+    return free ? { columnIndex, heading: heading.slice(0, 100), free, restricts, sets } : [];
   });
 
-/**
- * Reads a record's restriction columns, and returns the values that they set (`retired`, `hidden`, `maxPerOrder`), which
- * override the record's own cells.
- */
+/** Overrides the row's cells. With `mayPublish`, a column that could make the item a draft also says that it is none. */
 export function applyRestrictions(
   record: readonly string[],
   restrictions: readonly RestrictionColumn[],
-  warn: AddRowWarning,
-): FieldTexts {
-  const cells: FieldTexts = {};
-  for (const { columnIndex, heading, unrestricted, read } of restrictions) {
-    const cell = record[columnIndex] ?? "";
-    if (cell === "" || unrestricted.test(cell)) continue;
-    if (read?.cell.test(cell)) {
-      for (const column of read.columns) cells[column] = read.value;
+  { cells, warn }: ShopRow,
+  mayPublish: boolean,
+): void {
+  for (const { columnIndex, heading, free, restricts, sets } of restrictions) {
+    const [cell, [first]] = [record[columnIndex], sets];
+    if (!cell) continue;
+    if (free.test(cell)) {
+      if (mayPublish && draft.every((field) => sets.includes(field))) cells.published = "yes";
+    } else if (first && restricts?.test(cell)) {
+      for (const field of sets) cells[field] = field === "maxPerOrder" ? "1" : "yes";
+      const effect = sets.map((field) => effects[field]).join(" and ");
       warn(
-        finding.restriction`The item is ${read.columns.map((column) => effects[column]).join(" and ")} because of ${{ heading }}. To prevent that, use ${columnRemedy(read.columns[0], "")}.`,
+        finding.restriction`The item is ${effect} because of ${{ heading }}. To prevent that, use ${columnRemedy(first, "")}.`,
       );
     } else
       warn(
         finding.restriction`${{ heading }} may restrict selling, but is not applied. Check the item's terms of sale after the import.`,
       );
   }
-  return cells;
 }

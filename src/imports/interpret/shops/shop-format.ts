@@ -1,8 +1,6 @@
 /**
- * Defines `ShopFormat`, which tells the import how to read the export of another shop platform, such as Shopify: how
- * the file is recognised, which heading supplies which item field, and how its rows belong together. Headings are
- * compared by their letters and digits only. A generic table with variants, which no platform exported, is read as a
- * format too. The values at the end are shared by several formats.
+ * A *format* says how the export of another shop platform is read. It is a mapping of headings to item fields, with the
+ * few functions that its rows need. Headings are compared by their letters and digits only.
  */
 
 import type { Pair } from "../../cells/pair-list.ts";
@@ -10,171 +8,110 @@ import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import type { FieldTexts, ItemField } from "../columns/item-fields.ts";
-import type { OptionColumnsIdentity } from "../columns/row-identity.ts";
 
-/**
- * Looks up a cell of one row by heading. It uses the first of these headings that the file has, and returns an empty
- * string if it has none.
- */
-export type CellByHeading = (...headings: readonly string[]) => string;
+export interface ShopRow {
+  readonly line: number;
+  /** The cell under the first of these headings that the file has, or else "". */
+  cell(...headings: readonly string[]): string;
+  /** The cells by item field, converted by the format's `converters`. */
+  readonly cells: FieldTexts;
+  readonly warn: AddRowWarning;
+}
 
-/** A phrase that completes "The row is skipped, because …". */
-export type SkipReason = string;
-
-/** What a `ShopReader` makes of one row: the item's identity, and its relation to a product. */
 export interface ShopItem {
-  /**
-   * The item's id in the file, which distinguishes items with the same name or sku. It is empty if the sku suffices.
-   * If the shop gives the item no id of its own, `composeId` makes one.
-   */
+  /** Tells the file's items apart. It is empty if the sku does that. */
   readonly id: string;
-  /**
-   * A short text that is appended to the item's name, as in `Mug (mug-2)`, if another item has the same name and this
-   * one has no sku. With "", nothing is appended. Default: `id`.
-   */
+  /** Is appended to a name that is taken, as in `Mug (mug-2)`, if the item has no sku. Default: `id`. */
   readonly codeIfNameTaken?: string;
-  /** Set if the row is ambiguous. The import then refuses the file with this error. */
-  readonly problem?: Finding;
-  /** Cells that override the row's own. A variant without a name is named after its product and options. */
+  /** These override the row's own cells. A variant without a name is named after its product and options. */
   readonly cells?: FieldTexts;
   readonly variant?: {
-    /** Distinguishes the product from others of the same name. */
     readonly productId: string;
-    /** The product's name. */
     readonly product: string;
     readonly options: readonly Pair[];
-    /** The text that follows the product's name in the variant's name. Default: the values of the options. */
+    /** Follows the product's name in the variant's name. Default: the values of the options. */
     readonly label?: string;
   };
-  /**
-   * Set for a row that has options but is not a variant, because no other row shares its name. This occurs only in
-   * tables that are not a known shop platform's export.
-   */
-  readonly options?: readonly Pair[];
-  /**
-   * Set if this row has no options, but other rows with the same name do. It holds the number of those rows, and a
-   * guess whether this row describes their product or an item of its own.
-   */
-  readonly possibleProductRow?: OptionColumnsIdentity["possibleProductRow"];
-  /**
-   * What an earlier import called the item if its product has since gained or lost variants. For example, Square's
-   * `Mug` is named `Mug - Regular` while the file also has `Mug - Large`.
-   */
+  readonly possibleProductRow?: true;
   readonly possibleFormerName?: string;
-  /** Set if this item only holds the stock that its product's variants share. */
   readonly isPool?: true;
-  /** Set if this variant has no stock of its own. It describes the item that holds the shared stock. */
+  /** The pool from which this variant takes its units. */
   readonly pool?: { readonly id: string; readonly name: string; readonly codeIfNameTaken: string };
 }
 
-/**
- * Makes an id for an item that has none, from its product's key (such as `blue-mug`) and its option values or sku. A
- * sku without a column becomes the text "undefined". Markets store digests of these ids, so this must never change.
- */
-export const composeId = (productKey: string, ...values: readonly (string | undefined)[]): string =>
-  [productKey, ...values.map(String)].join("\n");
-
-const isSingleLine = (text: string): boolean => /^.+$/.test(text);
-
-/** Returns the texts that identify an item. `ownId` is `undefined` if the item's id is empty or was composed. */
-export function splitIdentity({ id, variant }: ShopItem) {
-  const [firstPart = "", ...furtherParts] = id.split("\n");
-  return {
-    productKey: variant?.productId ?? firstPart,
-    ownId: isSingleLine(id) ? id : undefined,
-    optionValues: variant?.options.map(({ value }) => value) ?? furtherParts,
-  };
+/** Reads one file. A row's meaning may depend on later rows, so `scan` sees all rows before `read` sees any. */
+export interface ShopReader<Item = ShopItem> {
+  scan?(row: ShopRow): void;
+  /** A text completes "The row is skipped, because …". */
+  read(row: ShopRow): Item | string | Finding;
 }
 
-/** Interprets the rows of one file in a shop platform's format. */
-export interface ShopReader {
-  /**
-   * Called for every row in a first pass, before any call of `readItem`, because a row's meaning may depend on later
-   * rows.
-   */
-  prescan?(cellUnder: CellByHeading, cells: FieldTexts): void;
-  /**
-   * Called for every row in a second pass. `cellUnder` gives the row's cells as the file has them. `cells` has them by
-   * item field, converted by the format's `cellConverters`.
-   */
-  readItem(cellUnder: CellByHeading, cells: FieldTexts, warn: AddRowWarning): ShopItem | SkipReason;
-}
+/** A row meets the condition if the pattern matches its cell under the heading. */
+export type RowCondition = readonly [pattern: RegExp, heading: string];
 
 export interface ShopFormat {
-  /** The format's name, as the import's reply reports it. */
   readonly name: string;
-  /** The headings that a file must have to be recognised as this format. `|` separates alternatives. */
+  /** The headings by which the format is recognized. `|` separates alternatives. */
   readonly requiredHeadings: readonly string[];
-  /**
-   * For each item field, the column headings that can supply it, the preferred one first. If the file has several price
-   * columns, the user must choose one. If it has none of a field's headings, the generic headings for that field are
-   * tried. An empty list disables that fallback.
-   */
+  /** The headings of each field, the preferred one first. If the file has none, the usual ones apply, except after `[]`. */
   readonly columns: Readonly<Partial<Record<ItemField, readonly string[]>>>;
-  /** Other spellings of headings, such as those in other languages. `#` stands for a number. */
+  /** Other spellings of headings. `#` stands for a number. */
   readonly translations?: Readonly<Record<string, readonly string[]>>;
-  /**
-   * Functions that convert the platform's cell values to Bazaar's, by item field. A field that the user mapped with
-   * `--column` is not converted.
-   */
-  readonly cellConverters?: Readonly<
-    Partial<Record<ItemField, (cell: string, cellUnder: CellByHeading, warn: AddRowWarning) => string>>
-  >;
-  /**
-   * The headings of the sale restrictions that `cellConverters` handle. They are exempt from the import's
-   * warning about restrictions that it cannot apply.
-   */
-  readonly handledRestrictionHeadings?: readonly string[];
-  /**
-   * Set if the platform gives each item a globally unique id (Square calls it a token). A later import then finds the
-   * item by that id, even if its product was renamed.
-   */
-  readonly hasGloballyUniqueIds?: true;
-  /**
-   * Set if products have neither a key, such as `blue-mug`, nor an id. The import then looks for names that the seller
-   * has corrected.
-   */
-  readonly hasNoIds?: true;
-  /** Set if the file lists only the stock of existing items. */
-  readonly listsOnlyStock?: true;
-  /**
-   * Set if the file's per-location columns together list all of the shop's units. That includes any units that an
-   * earlier import has put at the location `default`.
-   */
-  readonly listsAllLocations?: true;
-  /**
-   * The possible headings of the column that counts units sold but not yet shipped. The platform's quantity column does
-   * not include those units.
-   */
+  /** The part of a heading that is not compared, such as the language in `name:en`. */
+  readonly headingRemark?: RegExp;
+  /** Captures the location in the heading of its quantities. Such columns together have all of the shop's stock. */
+  readonly locationHeading?: RegExp;
+  /** By field, a function that converts a cell, or the part to remove. A column that the user names is not converted. */
+  readonly converters?: Readonly<Partial<Record<ItemField, RegExp | CellConverter>>>;
+  convertLocationCell?(cell: string, row: ShopRow, location: string): string;
+  /** A column that a converter applies, so that it needs no warning as a restriction. */
+  readonly appliedRestriction?: string;
+  /** The headings of the units that are sold but not shipped. The shop's quantity does not include them. */
   readonly committedHeadings?: readonly string[];
-  /** Set if the platform exports prices with more decimals than it displays, so that the import must round them. */
+  /** The headings of discounts, which are not applied. */
+  readonly discounts?: readonly string[];
+  /** The rows that are skipped, by the reason. */
+  readonly skipped?: Readonly<Record<string, RowCondition>>;
+  /** Whether the platform gives each item a permanent id, or exports not even a key for each product. */
+  readonly ids?: "generated" | "none";
+  readonly listsOnlyStock?: true;
+  readonly listsAllLocations?: true;
+  /** Set if the platform exports prices with more decimals than it displays. */
   readonly roundsPrices?: true;
-  /** Removes from a column heading any remark that must be ignored when the heading is matched. */
-  readonly bareHeading?: (heading: string) => string;
-  /** If this is the heading of a per-location quantity column, returns the location's name. */
-  locationOfHeading?(heading: string): string | undefined;
-  /** Converts a cell of a per-location quantity column to a quantity that the import can read. */
-  convertLocationCell?(cell: string, location: string, cellUnder: CellByHeading, warn: AddRowWarning): string;
-  /** Creates a reader for one file. */
   createReader(): ShopReader;
 }
 
-/**
- * Parses a count or numeric code that a spreadsheet may have formatted, such as `1.0` or `1,200`. An empty cell gives
- * 0, and any other text `NaN`.
- */
-export function parseIntegerCell(cell: string): number {
-  const text = cell.normalize("NFKC").replace(/^'/, "");
-  return Number(
-    /^-?\d{1,3}(?:[ ,.']\d{3})+$/.test(text) ? text.replace(/[ ,.']/g, "") : text.replace(",", "."),
-  );
+type CellConverter = (cell: string, row: ShopRow) => string;
+
+export const meets = (row: ShopRow, condition: RowCondition | undefined): boolean =>
+  condition?.[0].test(row.cell(condition[1])) === true;
+
+/** Makes an id for an item that has none. Markets store digests of these ids, so this must never change. */
+export const composeId = (productKey: string, ...values: readonly (string | undefined)[]): string =>
+  [productKey, ...values.map(String)].join("\n");
+
+/** Returns a function that gives a row without a value that of the row above. It starts anew with each pass. */
+export function fillDown<Value>(): (row: ShopRow, value: Value | undefined) => Value | undefined {
+  let above: { line: number; value?: Value | undefined } = { line: 0 };
+  return ({ line }, value) => {
+    above = { line, value: value ?? (line > above.line ? above.value : undefined) };
+    return above.value;
+  };
 }
 
-/**
- * Returns a function that converts a shop platform's product status to a `retired` cell. A status of "yes" says that
- * the product is active, and so gives "no". An unknown status gives a text that the import refuses.
- */
-export const retiredCellConverter =
+/** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
+export const numberedPairs = (count: number, pairOf: (n: number) => Pair): readonly Pair[] =>
+  Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
+
+/** Parses a number that a spreadsheet may have formatted, such as `1.0` or `1,200`. "" gives 0, and other text `NaN`. */
+export function parseIntegerCell(cell: string): number {
+  const text = cell.normalize("NFKC").replace(/^'/, "");
+  const hasThousands = /^-?\d{1,3}(?:[ ,.']\d{3})+$/.test(text);
+  return Number(hasThousands ? text.replace(/[ ,.']/g, "") : text.replace(",", "."));
+}
+
+/** Converts a product's status to a `retired` cell. An unknown status gives a text that the import refuses. */
+export const retiredFromStatus =
   ({ active, retired }: Readonly<Record<"active" | "retired", readonly (string | number)[]>>) =>
   (cell: string): string => {
     if (cell === "") return "";
@@ -183,10 +120,7 @@ export const retiredCellConverter =
     return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
   };
 
-/**
- * Converts a product type, such as `virtual`, or a plain yes or no, to a `requiresShipping` cell. The types `D` and `P`
- * stand for digital and physical. An unknown type gives an empty cell.
- */
+/** Converts a product's type to a `requiresShipping` cell. `D` and `P` stand for digital and physical. */
 export function requiresShippingFromType(given: string): string {
   const cell = given.normalize("NFKC");
   if (saysNoPattern.test(cell) || /\b(?:virtual|digital|service|gift_card)\b|^d(?:ownloadable)?$/i.test(cell))
@@ -194,37 +128,21 @@ export function requiresShippingFromType(given: string): string {
   return saysYesPattern.test(cell) || /\b(?:simple|variation|physical)\b|^p$/i.test(cell) ? "yes" : "";
 }
 
-/** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
-export function readNumberedColumnPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {
-  return Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
+export function warnAboutDiscount({ cell, cells, warn }: ShopRow, heading: string): void {
+  if (/[1-9]/.test(cell(heading)) && cell(heading) !== cells.price)
+    warn(finding.unreadColumn`${{ heading }} is not applied: the item gets its regular price.`);
 }
 
-/**
- * Warns if the row has a discount or special price under one of these headings, because the import uses only the
- * regular price.
- */
-export function warnAboutIgnoredPrice(
-  cellUnder: CellByHeading,
-  warn: AddRowWarning,
-  ...headings: readonly string[]
-): void {
-  for (const heading of headings)
-    if (/[1-9]/.test(cellUnder(heading)))
-      warn(finding.unreadColumn`${{ heading }} is not applied: the item gets its regular price.`);
-}
-
-/**
- * Stands in for a variant whose `Parent` cell matches several products, and makes the import refuse the file.
- * `exampleId` shows the user how to write a product's id in that cell.
- */
-export const ambiguousParentRow = (parent: string, { exampleId }: { exampleId: string }): ShopItem => ({
-  id: "",
-  problem: finding.ambiguousItem`The parent ${{ parent }} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${exampleId}.`,
-});
+export const ambiguousParent = (parent: string, exampleId: string): Finding =>
+  finding.ambiguousItem`The parent ${{ parent }} may mean several products of the file. Give each product its own sku, or write the product's id as the parent, such as ${exampleId}.`;
 
 export const productRowSkipReason = "it is a product, whose variants are the items";
 export const missingProductWarning = finding.adjustedValue`The variant's product is not in the file, so it is read as an item by itself.`;
 
-/** These cells turn a product's row into a *pool*: an item that cannot be ordered, and holds its variants' stock. */
-export const poolCells = { price: "0", retired: "yes" } as const;
-export const poolWarning = finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`;
+/** Turns a product's row into a *pool*: an item that cannot be ordered, and holds the stock that its variants share. */
+export function poolItem({ warn }: ShopRow, item: ShopItem): ShopItem {
+  warn(
+    finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
+  );
+  return { ...item, cells: { ...item.cells, price: "0", retired: "yes" }, isPool: true };
+}

@@ -1,79 +1,53 @@
-/**
- * Recognises from its headings whether an imported file is the export of a known shop platform, such as Shopify. The
- * result, a `ShopHeader`, has the platform's format and finds the file's columns by heading.
- */
+/** Recognizes the export of a known shop platform by its headings. */
 import { normalizeHeading } from "../../map/heading-key.ts";
 import { declaredShopFormats } from "./declared-shop-formats.ts";
-import { magentoCatalog, magentoSources } from "./magento.ts";
-import { prestaShop } from "./prestashop.ts";
+import { magentoFormats } from "./magento.ts";
 import type { ShopFormat } from "./shop-format.ts";
-import { shopifyInventoryColumnsFormat, shopifyInventoryRowsFormat, shopifyProducts } from "./shopify.ts";
+import { shopifyFormats } from "./shopify.ts";
 import { square } from "./square.ts";
-import { vendure } from "./vendure.ts";
 import { wooCommerce } from "./woocommerce.ts";
 
-/** The known formats. The first that matches a file is used. */
-const shopFormats: readonly ShopFormat[] = [
-  ...[shopifyInventoryRowsFormat, shopifyInventoryColumnsFormat, shopifyProducts],
-  ...[wooCommerce, magentoCatalog, magentoSources, square, prestaShop, vendure],
-  ...declaredShopFormats,
-];
+/** The first that fits a file is used. */
+const shopFormats = [...shopifyFormats, wooCommerce, ...magentoFormats, square, ...declaredShopFormats];
 
 export const shopNames: readonly string[] = [...new Set(shopFormats.map(({ name }) => name))];
 
+/** Gives the index of the first column with this heading. */
+export type ColumnFinder = (heading: string) => number | undefined;
+
 export interface ShopHeader {
   readonly format: ShopFormat;
-  /** The index of the first column with this heading. */
-  readonly columnIndexOf: (heading: string) => number | undefined;
+  readonly columnIndexOf: ColumnFinder;
 }
 
-const headingKey = (heading: string): string => normalizeHeading(heading).replaceAll(" ", "");
+const keyOf = (heading: string): string => normalizeHeading(heading).replaceAll(" ", "");
 
-/** Returns a heading and its translations. In the keys of `translations`, `#` stands for a number in the heading. */
-function headingSpellings(heading: string, { translations }: ShopFormat): readonly string[] {
-  const [number = "#"] = /\d+/.exec(heading) ?? [];
-  const others = translations?.[heading.replace(number, "#")] ?? [];
-  return [heading, ...others.map((other) => other.replace("#", number))];
-}
-
-/**
- * Returns the header of a file with these `headings`, read as the given format. `keys` are the normalized headings. A
- * caller that tries many formats passes them in, so that the headings are normalized only once.
- */
-export function createShopHeader(
-  format: ShopFormat,
+export function columnFinder(
   headings: readonly string[],
-  keys = headings.map(headingKey),
-): ShopHeader {
-  // Some formats ignore a remark in a heading, such as the language in Vendure's `name:en`.
-  const { bareHeading: withoutRemark } = format;
-  const formatKeys = withoutRemark ? headings.map((heading) => headingKey(withoutRemark(heading))) : keys;
-  // Try an exact match first, because the headings of two locations may differ only in punctuation.
-  const find = (heading: string): number =>
-    headings.includes(heading) ? headings.indexOf(heading) : formatKeys.indexOf(headingKey(heading));
-  // Cache the column indexes, because every row looks up the same few headings.
-  const indexByHeading = new Map<string, number | undefined>();
-  const columnIndexOf = (heading: string): number | undefined => {
-    if (!indexByHeading.has(heading))
-      indexByHeading.set(
-        heading,
-        headingSpellings(heading, format)
-          .map(find)
-          .find((columnIndex) => columnIndex >= 0),
-      );
-    return indexByHeading.get(heading);
+  keys = headings.map(keyOf),
+  translations: ShopFormat["translations"] = {},
+): ColumnFinder {
+  const found = new Map<string, number | undefined>();
+  const find = (heading: string): number | undefined => {
+    const [number = "#"] = /\d+/.exec(heading) ?? [];
+    const key = heading.replace(number, "#");
+    const others = (Object.hasOwn(translations, key) && translations[key]) || [];
+    // An exact match comes first, because the headings of two locations may differ only in punctuation.
+    return [heading, ...others.map((other) => other.replace("#", number))]
+      .map((one) => (headings.includes(one) ? headings.indexOf(one) : keys.indexOf(keyOf(one))))
+      .find((index) => index >= 0);
   };
-  return { format, columnIndexOf };
+  return (heading) => (found.has(heading) ? found : found.set(heading, find(heading))).get(heading);
 }
 
-/** Returns the first format whose `requiredHeadings` are all in the file. `|` separates alternatives. */
 export function recognizeShop(headings: readonly string[]): ShopHeader | undefined {
-  const keys = headings.map(headingKey);
-  return shopFormats
-    .map((format) => createShopHeader(format, headings, keys))
-    .find(({ format, columnIndexOf }) =>
-      format.requiredHeadings.every((required) =>
-        required.split("|").some((heading) => columnIndexOf(heading) !== undefined),
-      ),
-    );
+  const plainKeys = headings.map(keyOf);
+  for (const format of shopFormats) {
+    const { headingRemark, translations, requiredHeadings } = format;
+    const keys = headingRemark ? headings.map((one) => keyOf(one.replace(headingRemark, ""))) : plainKeys;
+    const columnIndexOf = columnFinder(headings, keys, translations);
+    if (requiredHeadings.every((any) => any.split("|").some((one) => columnIndexOf(one) !== undefined)))
+      return { format, columnIndexOf };
+  }
+  return undefined;
 }

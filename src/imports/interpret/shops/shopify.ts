@@ -1,183 +1,118 @@
 /**
- * Reads Shopify's product and inventory exports. Rows with the same handle (URL name) are variants of one product, and
- * only the first row has the product's shared fields. The product export exists with an old and a new set of headings.
- * The inventory export has either a column for each location, or a row for each variant and location.
- *
- * `cellUnder(…)` gives a row's cell under the first of several headings that the file has, and `cells` has the same row
- * by item field. In `requiredHeadings`, `|` means "or".
+ * Shopify's exports of products, with the old or the new headings, and of inventory, with a row or a column for each
+ * location. The rows with one handle are the variants of a product, and only the first has the product's fields.
  */
 
 import { finding } from "../../findings/finding.ts";
-import type { AddRowWarning } from "../../findings/warning-collector.ts";
-import { normalizeHeading } from "../../map/heading-key.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";
-import { notStockedPattern } from "../columns/row-numbers.ts";
+import { notStockedPattern } from "../columns/read-item-row.ts";
 import {
-  type CellByHeading,
   composeId,
+  numberedPairs,
   parseIntegerCell,
-  readNumberedColumnPairs,
-  retiredCellConverter,
+  retiredFromStatus,
   type ShopFormat,
   type ShopReader,
+  type ShopRow,
 } from "./shop-format.ts";
 
-const optionNumbers = [1, 2, 3] as const;
-
-/**
- * Creates the reader for one file. The import first calls `prescan` for every row, which collects the shared fields of
- * each product. It then calls `readItem` for every row, which returns the row's item or the reason to skip the row.
- */
 function createReader(): ShopReader {
-  // The shared fields and the option names of each product, by handle.
-  const products = new Map<string, { readonly cells: FieldTexts; readonly optionNames: string[] }>();
-  const handleOf = (cellUnder: CellByHeading, { name = "" }: FieldTexts): string =>
-    cellUnder("Handle", "URL handle") || name;
+  const products = new Map<string, { readonly shared: FieldTexts; readonly optionNames: string[] }>();
+  const handleOf = ({ cell, cells }: ShopRow): string => cell("Handle", "URL handle") || cells.name || "";
   return {
-    prescan(cellUnder, cells) {
-      const handle = handleOf(cellUnder, cells);
-      if (!cells.name || products.has(handle)) return;
-      const { name, description = "", category = "", retired = "", hidden, published = "" } = cells;
-      const optionNames = optionNumbers.map((n) => cellUnder(`Option${n} Name`));
+    scan(row) {
+      const { name, description = "", category = "", retired = "", hidden, published = "" } = row.cells;
+      if (!name || products.has(handleOf(row))) return;
       const shared = { name, description, category, retired, published, ...(hidden && { hidden }) };
-      products.set(handle, { cells: shared, optionNames });
+      products.set(handleOf(row), { shared, optionNames: [1, 2, 3].map((n) => row.cell(`Option${n} Name`)) });
     },
-    readItem(cellUnder, cells) {
-      const handle = handleOf(cellUnder, cells);
-      const product = products.get(handle);
-      const options = readNumberedColumnPairs(optionNumbers.length, (n) => ({
-        name: product?.optionNames[n - 1] || cellUnder(`Option${n} Name`) || `Option ${n}`,
-        value: cellUnder(`Option${n} Value`),
+    read(row) {
+      const [{ cell, cells }, handle] = [row, handleOf(row)];
+      const { shared = {}, optionNames = [] } = products.get(handle) ?? {};
+      const options = numberedPairs(3, (n) => ({
+        name: optionNames[n - 1] || cell(`Option${n} Name`) || `Option ${n}`,
+        value: cell(`Option${n} Value`),
       }));
-      const hasPicture = cellUnder("Image Src", "Product image URL") !== "";
-      const hasVariantData = options.length > 0 || cells.sku || cells.price || cells.quantity;
-      // Shopify writes an extra row for each further picture of a product. Such a row is not an item.
-      if (!hasVariantData && (hasPicture || !cells.name))
-        return hasPicture ? "it has only a picture" : "it has no variant";
-      const { name = "", ...sharedCells } = product?.cells ?? {};
-      const values = options.map(({ value }) => value);
-      // The id tells the file's items apart. If a row has neither a handle nor a name, its id is empty, and its sku
-      // identifies the item.
-      const id = handle === "" ? "" : composeId(handle, ...values);
-      // If the item has no sku and another item has its name, the import appends the handle, as in `Mug (mug-2)`.
-      const identity = { id, codeIfNameTaken: handle };
-      // The row is an independent item if its product has no name or no variants. Shopify gives the option value
-      // "Default Title" to a product without variants.
-      if (name === "" || values.every((value) => /^default title$/i.test(value)))
-        return { ...identity, cells: { ...sharedCells, name } };
-      return {
-        ...identity,
-        // The empty name makes the import name the variant after its product and options.
-        cells: { ...sharedCells, name: "" },
-        variant: { productId: handle, product: name, options },
-      };
+      const isBare = !(options.length > 0 || cells.sku || cells.price || cells.quantity);
+      if (cell("Image Src", "Product image URL") !== "" && isBare) return "it has only a picture";
+      if (isBare && !cells.name) return "it has no variant";
+      const [product = "", values] = [shared.name, options.map(({ value }) => value)];
+      const item = { id: handle && composeId(handle, ...values), codeIfNameTaken: handle };
+      // `Default Title` is the option of a product without variants.
+      if (product === "" || values.every((value) => /^default title$/i.test(value)))
+        return { ...item, cells: { ...shared, name: product } };
+      return { ...item, cells: { ...shared, name: "" }, variant: { productId: handle, product, options } };
     },
   };
 }
 
-/** Removes the apostrophe that Shopify puts before a numeric sku to stop spreadsheets from converting it. */
-const cleanSku = (cell: string): string => cell.replace(/^'(?=\d)/, "");
-
-export const shopifyProducts: ShopFormat = {
-  name: "shopify-products",
-  // `URL handle` alone marks the new headings. `Handle` marks the old ones only together with a variant column.
-  requiredHeadings: ["Handle|URL handle", "Title", "URL handle|Option1 Value|Variant Price|Variant SKU"],
-  columns: {
-    name: ["Title"],
-    sku: ["Variant SKU", "SKU"],
-    description: ["Body (HTML)", "Description"],
-    category: ["Type", "Product Category"],
-    price: ["Variant Price", "Price"],
-    quantity: ["Variant Inventory Qty", "Inventory quantity"],
-    retired: ["Status"],
-    requiresShipping: ["Requires shipping", "Variant Requires Shipping"],
-  },
-  cellConverters: {
-    sku: cleanSku,
-    retired: retiredCellConverter({ active: ["active", "unlisted"], retired: ["draft", "archived"] }),
-  },
-  createReader,
-};
-
-const quantityCalculationText = "On hand, less Shopify's committed and unavailable units";
-const calculatedQuantityNote = finding.stockMeaning`The column "Available" is ignored. The available quantity is read as ${quantityCalculationText}.`;
-
 /**
- * Computes the available quantity in a row of Shopify's inventory. The units on hand are under "On hand (new)", where a
- * person may enter a count, or under "On hand". "On hand (current)" has their number at the time of the export.
- *
- * The units on hand include some that are not for sale, which are subtracted:
- * - Usually those are "Committed" (sold and not yet shipped) plus "Unavailable".
- * - Without "Committed", they are "On hand (current)" minus "Available". So if 10 were on hand and 7 available, a new
- *   count of 12 gives 9.
- *
- * If one of these cells is not a number, the function returns that cell's text, so that the import refuses the row.
- *
- * If "On hand (new)" and "On hand" are both empty, nothing is computed. The result is then the cell under "Available",
- * or else `fallback`: the row's cell under the first of the `quantityHeadings` that the file has.
+ * A person may have entered a count under `On hand (new)` or `On hand`. The units that are not for sale are subtracted
+ * from it: `Committed` and `Unavailable`, or else what `On hand (current)` had beyond `Available`. A cell that is no
+ * number is returned, so that the row is refused.
  */
-function availableQuantity(fallback: string, cellUnder: CellByHeading, warn: AddRowWarning): string {
-  // Shopify may mark a heading as "(not editable)". A cell that says "not stocked" is read as empty.
-  const unitsCell = (name: string): string =>
-    cellUnder(`${name} (not editable)`, name).replace(notStockedPattern, "");
-  const onHand = cellUnder("On hand (new)") || cellUnder("On hand");
-  const statedAvailable = unitsCell("Available");
-  if (onHand === "") return statedAvailable || fallback;
-  const onHandAtExport = unitsCell("On hand (current)");
-  const committed = unitsCell("Committed");
-  const derivesFromAvailable = committed === "" && onHandAtExport !== "" && statedAvailable !== "";
-  const operands = derivesFromAvailable
-    ? [onHandAtExport, statedAvailable]
-    : [committed, unitsCell("Unavailable")];
-  const invalidCell = [onHand, ...operands].find((text) => Number.isNaN(parseIntegerCell(text)));
-  if (invalidCell !== undefined) return invalidCell;
-  const unitsNotForSale = derivesFromAvailable
-    ? parseIntegerCell(onHandAtExport) - parseIntegerCell(statedAvailable)
-    : parseIntegerCell(committed) + parseIntegerCell(unitsCell("Unavailable"));
-  const available = parseIntegerCell(onHand) - unitsNotForSale;
-  if (statedAvailable !== "" && parseIntegerCell(statedAvailable) !== available) warn(calculatedQuantityNote);
+function availableQuantity(fallback: string, { cell, warn }: ShopRow): string {
+  const units = (name: string): string => cell(`${name} (not editable)`, name).replace(notStockedPattern, "");
+  const [onHand, stated] = [cell("On hand (new)") || cell("On hand"), units("Available")];
+  if (onHand === "") return stated || fallback;
+  const [atExport, committed] = [units("On hand (current)"), units("Committed")];
+  const usesStated = committed === "" && atExport !== "" && stated !== "";
+  const operands = usesStated ? [onHand, atExport, stated] : [onHand, committed, units("Unavailable")];
+  const invalid = operands.find((text) => Number.isNaN(parseIntegerCell(text)));
+  if (invalid !== undefined) return invalid;
+  const [counted = 0, first = 0, second = 0] = operands.map(parseIntegerCell);
+  const available = counted - (usesStated ? first - second : first + second);
+  if (stated !== "" && parseIntegerCell(stated) !== available)
+    warn(
+      finding.stockMeaning`The column "Available" is ignored. The available quantity is read as On hand, less Shopify's committed and unavailable units.`,
+    );
   return String(available);
 }
 
-const quantityHeadings = [
-  "Available (not editable)",
-  "Available",
-  "On hand (current)",
-  "On hand",
-  "On hand (new)",
-];
-
-const inventoryFormatBase = {
+/** Shopify puts an apostrophe before a numeric sku, so that spreadsheets do not convert it. */
+const sku = /^'(?=\d)/;
+const quantities = ["Available (not editable)", "Available", "On hand (current)", "On hand", "On hand (new)"];
+const inventory = {
   name: "shopify-inventory",
+  columns: { name: ["Title"], sku: ["SKU"], description: [] },
   listsOnlyStock: true,
-  // The file's locations together have all of the shop's units.
   listsAllLocations: true,
   createReader,
 } as const;
-/**
- * An inventory export has no descriptions. `description: []` keeps Shopify's "Title" from being read as a description.
- */
-const itemIdentityColumns = { name: ["Title"], sku: ["SKU"], description: [] } as const;
 
-export const shopifyInventoryRowsFormat: ShopFormat = {
-  ...inventoryFormatBase,
-  requiredHeadings: ["Handle", "Option1 Value|SKU", "Location", quantityHeadings.join("|")],
-  columns: { ...itemIdentityColumns, location: ["Location"], quantity: quantityHeadings },
-  cellConverters: { sku: cleanSku, quantity: availableQuantity },
-  // This column counts the sold but unshipped units, which the available quantity does not include.
-  committedHeadings: ["Committed (not editable)", "Committed"],
-};
-
-/** In Shopify's inventory export, any heading that does not match this pattern is the name of a location. */
-const nonLocationHeadingPattern =
-  /^(?:handle|title|sku|barcode|price|hscode|coo|binname|(?:option\d|variant).*)$/;
-
-export const shopifyInventoryColumnsFormat: ShopFormat = {
-  ...inventoryFormatBase,
-  // The last two are customs data: the tariff number and the country of origin.
-  requiredHeadings: ["Handle", "SKU", "HS Code", "COO"],
-  columns: itemIdentityColumns,
-  cellConverters: { sku: cleanSku },
-  locationOfHeading: (heading) =>
-    nonLocationHeadingPattern.test(normalizeHeading(heading).replaceAll(" ", "")) ? undefined : heading,
-};
+export const shopifyFormats: readonly ShopFormat[] = [
+  {
+    ...inventory,
+    requiredHeadings: ["Handle", "Option1 Value|SKU", "Location", quantities.join("|")],
+    columns: { ...inventory.columns, location: ["Location"], quantity: quantities },
+    converters: { sku, quantity: availableQuantity },
+    committedHeadings: ["Committed (not editable)", "Committed"],
+  },
+  {
+    ...inventory,
+    requiredHeadings: ["Handle", "SKU", "HS Code", "COO"],
+    converters: { sku },
+    // Every other heading is the name of a location.
+    locationHeading:
+      /^(?![\W_]*(?:(?:handle|title|sku|barcode|price|hs.?code|coo|bin.?name)[\W_]*$|option.?\d|variant))(.+)$/is,
+  },
+  {
+    name: "shopify-products",
+    requiredHeadings: ["Handle|URL handle", "Title", "URL handle|Option1 Value|Variant Price|Variant SKU"],
+    columns: {
+      name: ["Title"],
+      sku: ["Variant SKU", "SKU"],
+      description: ["Body (HTML)", "Description"],
+      category: ["Type", "Product Category"],
+      price: ["Variant Price", "Price"],
+      quantity: ["Variant Inventory Qty", "Inventory quantity"],
+      retired: ["Status"],
+      requiresShipping: ["Requires shipping", "Variant Requires Shipping"],
+    },
+    converters: {
+      sku,
+      retired: retiredFromStatus({ active: ["active", "unlisted"], retired: ["draft", "archived"] }),
+    },
+    createReader,
+  },
+];

@@ -1,56 +1,38 @@
 /**
- * Reads Square's item library export. Each row is one variation of a Square item, and has several columns for each
- * location. A Square item with variations is imported as a product, and each variation as one of its variants.
- *
- * Square gives an item without variations a single variation called "Regular". Such an item is imported as a plain
- * item. The column `Token` has Square's id of each variation.
- *
- * `cellUnder(…)` gives a row's cell by its heading. In `requiredHeadings`, `|` means "or".
+ * Square's item library. Each row is one variation, with several columns for each location. An item whose only
+ * variation is "Regular" is imported as a plain item.
  */
 
 import { cleanName } from "../../../market/values/names.ts";
 import { finding } from "../../findings/finding.ts";
 import {
-  type CellByHeading,
-  readNumberedColumnPairs,
+  numberedPairs,
   type ShopFormat,
   type ShopReader,
-  warnAboutIgnoredPrice,
+  type ShopRow,
+  warnAboutDiscount,
 } from "./shop-format.ts";
 
-/** The columns `Option Name N` and `Option Value N` are read for N from 1 to this number. */
-const optionColumnPairsRead = 6;
-
-const isRegularVariation = (cellUnder: CellByHeading): boolean =>
-  /^(?:regular)?$/i.test(cellUnder("Variation Name")) && cellUnder("Option Value 1") === "";
+const isRegular = ({ cell }: ShopRow): boolean =>
+  /^(?:regular)?$/i.test(cell("Variation Name")) && cell("Option Value 1") === "";
 
 function createReader(): ShopReader {
-  /** The names of the Square items with a variation other than "Regular". `prescan` fills this set in a first pass. */
   const products = new Set<string>();
   return {
-    prescan(cellUnder, { name = "" }) {
-      if (!isRegularVariation(cellUnder)) products.add(cleanName(name));
+    scan(row) {
+      if (!isRegular(row)) products.add(cleanName(row.cells.name ?? ""));
     },
-    readItem(cellUnder, { name = "" }, warn) {
-      const product = cleanName(name);
-      const [id, label] = [cellUnder("Token"), cellUnder("Variation Name")];
-      warnAboutIgnoredPrice(cellUnder, warn, "Online Sale Price");
-      // The row is a plain item, such as `Mug`. If it once had other variations, an import named it `Mug - Regular`.
+    read(row) {
+      const { cell, cells } = row;
+      const [id, label, product] = [cell("Token"), cell("Variation Name"), cleanName(cells.name ?? "")];
       if (!products.has(product)) return { id, possibleFormerName: `${product} - Regular` };
-      const listedOptions = readNumberedColumnPairs(optionColumnPairsRead, (n) => ({
-        name: cellUnder(`Option Name ${n}`) || `Option ${n}`,
-        value: cellUnder(`Option Value ${n}`),
+      const listed = numberedPairs(6, (n) => ({
+        name: cell(`Option Name ${n}`) || `Option ${n}`,
+        value: cell(`Option Value ${n}`),
       }));
-      const options =
-        listedOptions.length > 0 ? listedOptions : [{ name: "Variation", value: label || "Regular" }];
-      return {
-        id,
-        // The row's name is cleared, so that the import names the variant after its product and its label or options.
-        cells: { name: "" },
-        // If "Regular" once was the only variation, an import gave this variant the plain name, such as `Mug`.
-        ...(isRegularVariation(cellUnder) && { possibleFormerName: product }),
-        variant: { productId: product, product, options, ...(label !== "" && { label }) },
-      };
+      const options = listed.length > 0 ? listed : [{ name: "Variation", value: label || "Regular" }];
+      const variant = { productId: product, product, options, ...(label !== "" && { label }) };
+      return { id, cells: { name: "" }, variant, ...(isRegular(row) && { possibleFormerName: product }) };
     },
   };
 }
@@ -66,25 +48,18 @@ export const square: ShopFormat = {
     price: ["Price"],
     retired: ["Archived"],
   },
-  cellConverters: {
-    // A "variable" price is entered by the seller at the till, so the row gives no price.
-    price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
-  },
-  // A `Token` is unique across all Square shops.
-  hasGloballyUniqueIds: true,
-  // The file's per-location columns together list all of the shop's stock.
+  // The seller enters such a price at the till.
+  converters: { price: /^vari(?:able|es)$/i },
+  discounts: ["Online Sale Price"],
+  ids: "generated",
   listsAllLocations: true,
-  locationOfHeading: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
-  convertLocationCell(cell, location, cellUnder, warn) {
-    // `cell` is the `Current Quantity` at the time of the export. A person may have entered a `New Quantity` since.
-    const quantity = cellUnder(`New Quantity ${location}`) || cell;
-    // The import ignores a location's own price, so it warns if that price differs from the general one.
-    if (cellUnder(`Price ${location}`) !== cellUnder("Price"))
-      warnAboutIgnoredPrice(cellUnder, warn, `Price ${location}`);
-    const isDisabled = /^n/i.test(cellUnder(`Enabled ${location}`));
-    if (!isDisabled) return quantity;
+  locationHeading: /^current[ _]?quantity[ _](.+)$/is,
+  convertLocationCell(current, row, location) {
+    const quantity = row.cell(`New Quantity ${location}`) || current;
+    warnAboutDiscount(row, `Price ${location}`);
+    if (!/^n/i.test(row.cell(`Enabled ${location}`))) return quantity;
     if (/[1-9]/.test(quantity))
-      warn(finding.adjustedValue`A quantity is left out, because the item is not enabled at its store.`);
+      row.warn(finding.adjustedValue`A quantity is left out, because the item is not enabled at its store.`);
     return "";
   },
   createReader,
