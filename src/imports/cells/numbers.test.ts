@@ -54,7 +54,8 @@ test("prices are read as each currency's own countries write them", async (t) =>
             const read = await readPrices(currency, ...cells);
             const expected = amounts.map((amount) => amount * 10 ** (currencyDecimals(currency) - places));
             // The languages of one currency may disagree about the marks, so a lone price may need a question.
-            const mayAsk = amounts.length === 1 && (rank > 0 || currency.startsWith("X"));
+            // So may one with three decimals, which look like thousands.
+            const mayAsk = amounts.length === 1 && (rank > 0 || places === 3 || currency.startsWith("X"));
             if (read !== expected.join() && !(mayAsk && read.endsWith("--decimal point.")))
               wrong.push(`${locale} ${style}: ${read.slice(0, 80)}`);
           }

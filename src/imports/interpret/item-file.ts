@@ -47,10 +47,8 @@ export interface ItemFile {
   readonly table: FoundTable<TableHeader>;
   /** The format of the shop that exported the file, if any. */
   readonly shop: ShopFormat | undefined;
-  /** True for a shop's export, and for any other table in which some rows are variants (such as sizes) of a product. */
-  readonly groupsRowsIntoProducts: boolean;
-  /** Tells which of the shop's items have a row in the file. Set only if `groupsRowsIntoProducts`. */
-  readonly sources: FileSources | undefined;
+  /** Tells which of the shop's items have a row in the file. */
+  readonly sources: FileSources;
   /** Maps each item field that the file supplies to its column's heading. */
   readonly columns: ReadonlyMap<ItemField, string>;
   /** The stock locations that have their own quantity column in the file, such as `north` for `quantity @ north`. */

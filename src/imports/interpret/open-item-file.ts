@@ -76,7 +76,6 @@ export async function openItemFile(
   return {
     table,
     shop: shop?.format,
-    groupsRowsIntoProducts: shop !== undefined,
     sources: converter.sources,
     columns: new Map(Array.from(columns, ([field, i]) => [field, headings[i] || `${i + 1}`])),
     perLocationColumns: header.perLocationColumns,

@@ -157,9 +157,9 @@ export class ImportPlan {
       if (tally) return newSkuProblem(row, item) ?? void tally.add(row, item);
       if (keepsStock(row, item, context)) this.totals.keptStocks++;
     } else {
-      const { shop, columns, groupsRowsIntoProducts } = context.file;
+      const { shop, columns } = context.file;
       if (tally || shop?.listsOnlyStock) return newSkuProblem(row, item) ?? addsNoItemProblem(row, context);
-      if (groupsRowsIntoProducts && row.priceMinor === undefined && columns.has("price"))
+      if (shop && row.priceMinor === undefined && columns.has("price"))
         return this.#skip(row, "it has no price");
     }
     const change = planEdit(match, context);

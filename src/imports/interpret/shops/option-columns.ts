@@ -25,7 +25,7 @@ const knownColumns: readonly OptionColumns[] = [
   ].flatMap((words) => words.split(" ").map((heading): OptionColumns => ["", heading])),
 ];
 /** Under these headings, one cell has all options, as in `size=42; color=red`. */
-export const typedHeadings: readonly string[] = ["Options", "Option"];
+const typedHeadings: readonly string[] = ["Options", "Option"];
 const optionKeys = new Set([...knownColumns.flat(), ...typedHeadings].map(headingKey));
 
 export const isOptionHeading = (heading: string): boolean => optionKeys.has(headingKey(heading));
