@@ -19,10 +19,7 @@ export class FindingList {
     } else if (++this.warningCount <= importLimits.listLengthMax) this.warnings.push(found);
   }
 
-  /**
-   * Adds findings that matter more than the earlier ones. Problems are added as by `add`. Warnings are listed before
-   * the earlier warnings.
-   */
+  /** Lists the warnings among these findings before all earlier ones. */
   addUrgent(urgent: readonly Finding[]): void {
     const warnings = urgent.filter(({ code }) => !stopsImport(code));
     for (const found of urgent) if (stopsImport(found.code)) this.add(found);

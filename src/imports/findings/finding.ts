@@ -22,16 +22,11 @@ export interface Remedy {
   readonly value?: string;
   /** Set if a person must choose or type the end of `value`, such as the heading after `sku=`. */
   readonly input?: "heading" | "location" | "text";
-  /** The file's total number of units with this remedy. It helps the user to choose between columns of quantities. */
-  readonly units?: number;
 }
 
 type Facts = Readonly<Record<string, string | number | readonly string[] | undefined>>;
 
-/**
- * Some words of a finding, with the facts and remedies that they mention. The words exist in two versions, `message`
- * and `text`, which are named after the fields of the API's reply.
- */
+/** Some words of a finding, with the facts and remedies that they mention. */
 export interface Phrase {
   /** The words for the command line, where a remedy is a flag. */
   readonly message: string;
@@ -78,10 +73,7 @@ export function phrase(literals: TemplateStringsArray, ...parts: readonly Templa
   return whole;
 }
 
-/**
- * One possible answer to a question. `answer` is the `ID=VALUE` that the client sends back. `units` is the file's total
- * number of units with this answer.
- */
+/** One possible `ID=VALUE` to answer a question with. `units` is the number of units that Bazaar would then read. */
 export interface Choice {
   readonly answer: string;
   readonly label: string;

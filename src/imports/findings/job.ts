@@ -1,13 +1,5 @@
-/**
- * An import's job says what the uploaded file is for. It is built from the request's parameters.
- *
- *     the request has            kind                 the import
- *     job=edit, or nothing       edit                 adds and updates items
- *     job=receive, or delivery   receive              adds the file's units to the stock
- *     job=count                  count                replaces the stock
- *     setStock                   edit-and-set-stock   like `edit`, and also replaces the stock
- *     a table of parcels         track                records that the parcels are shipped
- */
+/** An import's job says what the uploaded file is for. */
+
 import type { Finding } from "./finding.ts";
 import type { JobKind } from "./finding-codes.ts";
 
@@ -15,6 +7,7 @@ import type { JobKind } from "./finding-codes.ts";
 export type Answers = ReadonlyMap<string, string>;
 
 export interface Job {
+  /** `edit-and-set-stock` is an edit with `setStock`, which also replaces the stock. */
   readonly kind: JobKind | "edit-and-set-stock";
   readonly answers: Answers;
 }
@@ -27,7 +20,6 @@ export const addsToStock = (job: Job): boolean => baseKindOf(job) === "receive";
 export const replacesStock = (job: Job): boolean => baseKindOf(job) === "count";
 /** Whether the import leaves names, prices and all other fields alone. */
 export const changesOnlyStock = (job: Job): boolean => addsToStock(job) || job.kind === "count";
-/** These two jobs choose their columns by contents as well as headings, and ask if in doubt. */
 export const isReceiveOrCount = ({ kind }: Job): boolean => kind === "receive" || kind === "count";
 
 /** Returns the questions that are still open: none of their choices is among the job's answers. */

@@ -10,15 +10,9 @@ export const importLimits = {
   rowCharacters: 4 * 1024 * 1024,
   /** An oversized upload is read and discarded, up to this many bytes, so that the client receives the refusal. */
   drainBytes: 256 * 1024 * 1024,
-  /**
-   * How many rows are compared with the market's items in one batch, unless a product has more variants than this.
-   * Other loops over rows yield to the event loop after this many.
-   */
+  /** How many rows are matched in one batch, unless a product has more variants. Other loops yield after this many. */
   rowsPerBatch: 250,
-  /**
-   * How many rows with options (size, colour) are matched before yielding to the event loop. Each such row may be
-   * compared with all variants of its product. A stocktake's totals per item are checked at the same pace.
-   */
+  /** The same for slower work: matching a row with all variants of its product, or checking a count's totals. */
   slowRowsBetweenYields: 25,
   /** This many rows of a file are searched for the market's skus in columns that are not read. */
   rowsSearchedForSkus: 10_000,

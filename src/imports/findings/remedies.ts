@@ -1,11 +1,8 @@
 /**
- * Builds the remedies that an import offers with its errors and warnings. A remedy is a change to the request, such as
- * skipping unknown items. It is a query parameter in the API, a flag on the command line, and a labelled control in the
- * browser. Each builder returns a `Phrase`, which is inserted into the sentence that reports the problem.
- *
- * A remedy without a `value` removes its parameter. A remedy with `input` makes the browser ask the user for a text or
- * a location, which is appended to `value`. So `value: ""` with `input` means that the user supplies the whole value.
+ * Builds remedies. Each is a change to the request: a query parameter in the API, a flag on the command line, and a
+ * labelled control in the browser. A builder returns a `Phrase`, which is inserted into a finding's sentence.
  */
+
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import type { Phrase, Remedy } from "./finding.ts";
 
@@ -29,15 +26,13 @@ const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
 /** Converts a parameter's name to its flag: `newLocation` becomes `--new-location`. */
 const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
-/**
- * Returns the command for a job, in backticks as a message quotes it. A *job* says what the file is for: `jobLabels`
- * lists the jobs that a remedy can offer.
- */
-const commandOf = (job: string): string => `\`bazaar ${job === "edit" ? "import" : job}\``;
-
 const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" } as const;
 export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>
-  remedy(commandOf(job), { parameter: "job", value: job, label: jobLabels[job] });
+  remedy(`\`bazaar ${job === "edit" ? "import" : job}\``, {
+    parameter: "job",
+    value: job,
+    label: jobLabels[job],
+  });
 
 export const newItemsRemedy = flagRemedy("similar", "new", "They are new");
 
@@ -54,10 +49,7 @@ export function askForSameLocation(name: string): Phrase {
   return remedy("--same-location NAME=EXISTING", offered);
 }
 
-/**
- * Lets the user pick a location for the rows that name none. The phrase completes a sentence such as "Say where you
- * counted, …". The command line shows the location `example` as the flag's value.
- */
+/** Lets the user pick a location for the rows that name none. It completes "Say where you counted, …". */
 export function askForLocation(example?: string): Phrase {
   const label = "Choose the location";
   const offered = { parameter: "location", value: "", input: "location", label } as const;
@@ -65,10 +57,7 @@ export function askForLocation(example?: string): Phrase {
   return remedy(flag, offered, "with ");
 }
 
-/**
- * Offers one remedy for each of a workbook's sheets. The command line's sentence gets the words `onCommandLine`, such
- * as `, as in --sheet "Items"`. The browser's sentence gets no words.
- */
+/** Offers each of a workbook's sheets. Only the command line gets words, such as `, as in --sheet "Items"`. */
 export const chooseSheet = (onCommandLine: string, names: readonly string[]): Phrase => ({
   ...byInterface(onCommandLine, ""),
   remedies: names.map((value) => ({ parameter: "sheet", value, label: `Read the sheet ${value}` })),

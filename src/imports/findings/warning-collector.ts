@@ -1,7 +1,5 @@
-/**
- * Collects the warnings about an imported file's rows, such as a shortened title. A warning that occurs in many rows is
- * reported once, with their line numbers.
- */
+/** Collects the warnings about a file's rows. One that occurs in many rows is reported once, with their lines. */
+
 import { Finding, phrase } from "./finding.ts";
 
 /** Records a warning about the row that is being read. Equal warnings of several rows are reported together. */
@@ -9,36 +7,40 @@ export type AddRowWarning = (warning: Finding) => void;
 
 const listedLinesMax = 10;
 
-export class WarningCollector {
-  /**
-   * The distinct warnings, by message. `count` counts all lines with the warning, and `lines` has the first few.
-   * `lastLine` prevents counting a line twice if its row reports the same warning again.
-   */
-  readonly #causes = new Map<
-    string,
-    { warning: Finding; lines: number[]; count: number; lastLine: number }
-  >();
+/** The lines that share a finding. It keeps only the first few. */
+export class LineList {
+  readonly first: number[] = [];
+  #count = 0;
+  #last = 0;
 
-  add(line: number, warning: Finding): void {
-    const cause = this.#causes.get(warning.words.message) ?? { warning, lines: [], count: 0, lastLine: 0 };
-    this.#causes.set(warning.words.message, cause);
-    if (cause.lastLine === line) return;
-    cause.lastLine = line;
-    if (++cause.count <= listedLinesMax) cause.lines.push(line);
+  add(line: number): void {
+    if (line === this.#last) return;
+    this.#last = line;
+    if (++this.#count <= listedLinesMax) this.first.push(line);
   }
 
-  /** Returns one warning for each cause, with the first line on which it occurred. */
+  /** Words all lines but the first, as in `lines 4, 7 and 12 more`. Empty if there are none. */
+  get others(): string {
+    const others = this.first.slice(1);
+    const more = this.#count > listedLinesMax ? ` and ${this.#count - listedLinesMax} more` : "";
+    return others.length === 0 ? "" : `${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}`;
+  }
+}
+
+export class WarningCollector {
+  readonly #byMessage = new Map<string, { warning: Finding; lines: LineList }>();
+
+  add(line: number, warning: Finding): void {
+    const cause = this.#byMessage.get(warning.words.message) ?? { warning, lines: new LineList() };
+    this.#byMessage.set(warning.words.message, cause);
+    cause.lines.add(line);
+  }
+
   warnings(): readonly Finding[] {
-    return Array.from(this.#causes.values(), ({ warning, lines, count }) => {
-      const [line = 0, ...others] = lines;
-      if (others.length === 0) return warning.at(line);
-      const more = count > lines.length ? ` and ${count - lines.length} more` : "";
-      const words = phrase`${warning.words} Also in ${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}.`;
-      return new Finding(
-        warning.code,
-        { ...words, facts: { ...words.facts, lines: lines.map(String) } },
-        { line },
-      );
+    return Array.from(this.#byMessage.values(), ({ warning, lines: { first, others } }) => {
+      if (others === "") return warning.at(first[0]);
+      const list = { ...phrase`${others}`, facts: { lines: first.map(String) } };
+      return new Finding(warning.code, phrase`${warning.words} Also in ${list}.`, { line: first[0] });
     });
   }
 }

@@ -1,39 +1,35 @@
 /** Collects the questions that rows raise. Each is asked once, and its answer holds for all rows that raise it. */
 
-import { Finding, phrase } from "../findings/finding.ts";
+import { type Choice, Finding, phrase } from "../findings/finding.ts";
 import type { Answers } from "../findings/job.ts";
+import { LineList } from "../findings/warning-collector.ts";
 
-const listedLinesMax = 10;
-
-interface OpenQuestion {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly word: () => Finding;
-  readonly lines: number[];
-}
+/** Describes each possible answer to a person. */
+type Labels<Value extends string> = Readonly<Record<Value, string | Omit<Choice, "answer">>>;
 
 export class RowQuestions {
   readonly #answers: Answers;
-  readonly #open = new Map<string, OpenQuestion>();
+  readonly #open = new Map<string, { labels: Labels<string>; word: () => Finding; lines: LineList }>();
 
   constructor(answers: Answers) {
     this.#answers = answers;
   }
 
   /**
-   * Returns the user's answer to the question `id`, or else records the question. `labels` describes each possible
-   * answer. `word` words the question, and is called only for the first row, after the last row has been read.
+   * Returns the user's answer to the question `id`, or else records the question. `word` is called only for the first
+   * row, after the last row has been read. A question without `labels` is answered by one of its remedies.
    */
   ask<Value extends string>(
     id: string,
     line: number,
-    labels: Readonly<Record<Value, string>>,
+    labels: Labels<Value>,
     word: () => Finding,
   ): Value | undefined {
     const answer = this.#answers.get(id);
     if (answer !== undefined && Object.hasOwn(labels, answer)) return answer as Value;
-    const question = this.#open.get(id) ?? { labels, word, lines: [] };
+    const question = this.#open.get(id) ?? { labels, word, lines: new LineList() };
     this.#open.set(id, question);
-    question.lines.push(line);
+    question.lines.add(line);
     return undefined;
   }
 
@@ -41,12 +37,12 @@ export class RowQuestions {
   take(): Finding[] {
     const questions = Array.from(this.#open, ([id, { labels, word, lines }]) => {
       const { code, words } = word();
-      const [line, ...others] = new Set(lines);
-      const more = others.length > listedLinesMax ? ` and ${others.length - listedLinesMax} more` : "";
-      const otherLines = `${others.length === 1 ? "line" : "lines"} ${others.slice(0, listedLinesMax).join(", ")}${more}`;
-      const choices = Object.entries(labels).map(([value, label]) => ({ answer: `${id}=${value}`, label }));
-      const all = others.length > 0 ? phrase`${words} Your answer also holds for ${otherLines}.` : words;
-      return new Finding(code, all, { line, ...(choices.length > 0 && { choices }) });
+      const choices = Object.entries(labels).map(([value, label]) => ({
+        answer: `${id}=${value}`,
+        ...(typeof label === "string" ? { label } : label),
+      }));
+      const all = lines.others ? phrase`${words} Your answer also holds for ${lines.others}.` : words;
+      return new Finding(code, all, { line: lines.first[0], ...(choices.length > 0 && { choices }) });
     });
     this.#open.clear();
     return questions;

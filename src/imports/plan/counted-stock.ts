@@ -112,7 +112,7 @@ function uncountedDeltas(
   if (onHand(atDefault) === 0) return [];
   warn(file.shop?.listsAllLocations ? replacedDefaultWarning : keptAtDefaultWarning);
   if (!file.shop?.listsAllLocations) return [];
-  const reserved = onHand(atDefault) - atDefault.quantity;
+  const reserved = atDefault.held + (atDefault.committed ?? 0) + Math.max(atDefault.displaced ?? 0, 0);
   if (reserved === 0) return [{ location: defaultLocation, delta: -atDefault.quantity }];
   return finding.reservedUnits`For ${{ item: item.name }}, ${{ reserved }} units are held or committed at "default", and the stores' quantities would count them again. Import the file when these holds have ended, and these orders are shipped.`;
 }
@@ -124,14 +124,14 @@ function deltaToReach(count: Count, item: ItemRow, context: PlanContext): number
   const reserved = onHand(stock) - stock.quantity;
   // The exporting shop may have deducted units that this market has committed too. They must not be deducted twice.
   const counted = quantity + Math.min(count.deductedByShop, stock.committed ?? 0);
-  if (reserved === 0) return quantity - stock.quantity;
+  if (reserved === 0 && counted === quantity) return quantity - stock.quantity;
   const spelling = file.perLocationColumns.find(({ name }) => locations.find(name)?.name === location)?.name;
   const meaning = file.quantityMeaningAt(spelling ?? location);
   const subject = phrase`For ${describeStock(item, location)}, ${{ reserved }} units are held or sold and not yet shipped`;
   if (meaning === "onHand" || (meaning === "exported" && job.kind === "count")) {
     if (counted < onHand(stock) && !isOwnCountSheet(context)) file.rowWarnings.add(line, onHandWarning);
     if (counted >= reserved) return counted - onHand(stock);
-    const advice = stock.committed
+    const advice = item.committed
       ? phrase`release holds, record the parcels that have left, or return ${reserved - counted} of the unshipped units, or just enough bundles that contain them, with ${asMissingAt(location)}`
       : "or release holds first";
     return finding.reservedUnits`${subject}, so the counted quantity of ${{ counted }} is too low. Include those units in the count, ${advice}.`;

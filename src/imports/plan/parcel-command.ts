@@ -1,74 +1,85 @@
 /**
- * Turns the rows of one parcel into the market's `fulfill` command, using only what the rows say. The rows come from an
- * imported tracking table: a spreadsheet of order numbers and tracking texts. A parcel is all rows with the same order
- * and text. A *part* is a number of units of one item, for one line of the order, at one location.
+ * Builds the command that ships one parcel of a tracking table. What its rows leave open comes from the pick list.
+ * Say an order's pick list has 2 mugs at `north` and 3 at `south`:
+ *
+ *   the parcel's row names                  the parcel ships
+ *   only the location `north`               that location's *share*, which is all that it packs: 2 mugs
+ *   the mugs, the quantity 1, and `south`   1 mug from `south`
+ *   neither units nor a location            all 5 mugs, from where the pick list has them
  */
 
+import type { Command } from "../../app/schema.ts";
+import { linesToShip, parcelsWithTracking } from "../../features/orders/fulfillments.ts";
 import { hasDuplicateLine } from "../../features/orders/returns.ts";
-import type { OrderNumber } from "../../lib/units.ts";
-import type { PackingOrder } from "../../market/changes/packing-order.ts";
+import { parcelAtLocation } from "../../market/changes/parcel-at-location.ts";
+import { partsFromPickList } from "../../market/changes/parcel-parts.ts";
 import type { LineQuantities, PickedParts } from "../../market/tables/order-events.ts";
-import type { OrderState } from "../../market/tables/rows.ts";
 import { foldName } from "../../market/values/names.ts";
-import { type Finding, finding } from "../findings/finding.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import type { ParcelRow } from "../interpret/parcels/parcel-row.ts";
-import { partsOfRow } from "../match/parcels/parts-of-row.ts";
-import type { ListedParts } from "../match/parcels/pick-list.ts";
+import {
+  otherUnitsProblem,
+  repetitionProblem,
+  trackingTextProblem,
+} from "../match/parcels/parcel-repetition.ts";
+import { type ListedParts, partsOfRow, takeFromPickList } from "../match/parcels/pick-list.ts";
+import {
+  agreesWithStatedQuantity,
+  compareWithRecorded,
+  type ImportedParcel,
+} from "../match/parcels/recorded-parcels.ts";
 
-/** One parcel of the table, and its order as the table's earlier parcels have left it. */
-export interface ImportedParcel {
-  readonly rows: readonly ParcelRow[];
-  readonly state: OrderState;
-  /** The order as packers see it. Its `parts` are the unshipped units. */
-  readonly packingView: PackingOrder;
-  /** The parts that the packers still have to fetch. */
-  readonly restOfPickList: ListedParts;
-  /** The table's tracking texts for this order, except those of shipping labels that the table marks as voided. */
-  readonly tableTexts: ReadonlySet<string>;
-  readonly tableTextsIncludingVoided: ReadonlySet<string>;
-}
-
-export interface FulfillCommand {
-  readonly kind: "fulfill";
-  readonly order: OrderNumber;
+export type FulfillCommand = Omit<Extract<Command, { kind: "fulfill" }>, "id"> & {
   readonly tracking: string;
-  /** Makes the market refuse the command if the order already has a parcel with this tracking text. */
-  readonly once: true;
-  /**
-   * A parcel id. The check that `once` turns on ignores the order's parcels up to and including this id. This lets
-   * several parcels share a tracking text such as "untracked".
-   */
-  readonly onceAfter?: number;
-  /** If absent, the parcel contains all of the order's unshipped units. */
-  readonly lines?: LineQuantities;
-  /** The location from which the units leave, if all rows name the same one. */
-  readonly location?: string;
-  /** Says for each part from which location it leaves. */
-  readonly parts?: PickedParts;
+};
+
+/** Also returns what is left of the pick list for the order's next parcel. */
+export function parcelCommand(
+  parcel: ImportedParcel,
+): { readonly command: FulfillCommand; readonly restOfPickList: ListedParts } | Finding {
+  const { state, restOfPickList } = parcel;
+  let command = commandFromRows(parcel);
+  if (command instanceof Finding) return command;
+  const comparison = compareWithRecorded(parcel);
+  // The market refuses the command of a recorded parcel harmlessly.
+  if (comparison === "recorded") return { command, restOfPickList };
+  if (comparison === "changed") return otherUnitsProblem;
+  const sameText = parcelsWithTracking(state, command.tracking).at(-1);
+  const share =
+    trackingTextProblem(parcel, command.tracking, sameText !== undefined) ?? shareOf(parcel, command);
+  if (share instanceof Finding) return share;
+  if (share !== undefined) {
+    const { location: _, ...rest } = command;
+    command = { ...rest, lines: share.map(({ line, quantity }) => ({ line, quantity })) };
+  }
+  // The market refuses a text that is in use. `onceAfter` makes it overlook the parcels up to this one.
+  if (sameText !== undefined) command = { ...command, onceAfter: sameText.id };
+  const lines = linesToShip(state, command);
+  if ("reason" in lines) return { command, restOfPickList };
+
+  const parts = share?.flatMap((line) => line.parts) ?? partsOfLines(parcel, lines);
+  const { rest, exceeded } = takeFromPickList(restOfPickList, parts);
+  if (command.location === undefined && parts.length > 0) command = { ...command, parts };
+  return (
+    repetitionProblem(parcel, parts, exceeded, sameText !== undefined) ?? { command, restOfPickList: rest }
+  );
 }
 
-/** Whether the row names no location, or the order expects all of the row's units to leave from the named location. */
-const agreesWithOrder = ({ lineAndQuantity, location }: ParcelRow, { parts }: PackingOrder): boolean =>
-  location === undefined ||
-  parts
-    .filter(({ line }) => lineAndQuantity === undefined || line === lineAndQuantity.line)
-    .every((part) => foldName(part.location) === foldName(location));
-
-/** Builds the command that ships the parcel. Returns a finding instead if the rows contradict each other. */
-export function commandFromRows(parcel: ImportedParcel): FulfillCommand | Finding {
-  const { rows, state, packingView } = parcel;
+function commandFromRows({ rows, state, packingView }: ImportedParcel): FulfillCommand | Finding {
   const { order, tracking, location } = rows[0] as ParcelRow;
   const lines = rows.flatMap((row) => row.lineAndQuantity ?? []);
   // A row without a line ships all lines, so it overlaps with any row that names one.
-  const mixesRowsWithAndWithoutLine = lines.length > 0 && lines.length < rows.length;
-  if (hasDuplicateLine(lines) || mixesRowsWithAndWithoutLine)
+  if (hasDuplicateLine(lines) || (lines.length > 0 && lines.length < rows.length))
     return finding.parcelConflict`Several rows with this tracking text ship the same line of the order. Give each line exactly one row.`;
   const locationsDiffer = new Set(rows.map((row) => foldName(row.location ?? ""))).size > 1;
   const hasOneLocation = !locationsDiffer && location !== undefined;
   const parts = hasOneLocation ? [] : rows.flatMap((row) => partsOfRow(state.order, row));
-  // A command without `parts` cannot name several locations. The market then takes each unit from the location that the
-  // order expects, which is correct only if the rows name those same locations.
-  if (locationsDiffer && parts.length === 0 && !rows.every((row) => agreesWithOrder(row, packingView)))
+  // Without `parts`, the market takes each unit from the location that the order expects.
+  const contradictsOrder = ({ lineAndQuantity, location }: ParcelRow): boolean =>
+    packingView.parts
+      .filter(({ line }) => line === (lineAndQuantity?.line ?? line))
+      .some((part) => foldName(part.location) !== foldName(location ?? part.location));
+  if (locationsDiffer && parts.length === 0 && rows.some(contradictsOrder))
     return finding.parcelConflict`The rows with this tracking text name several locations. Name one, or give each location's units their own tracking text.`;
   return {
     kind: "fulfill",
@@ -79,4 +90,26 @@ export function commandFromRows(parcel: ImportedParcel): FulfillCommand | Findin
     ...(hasOneLocation && { location }),
     ...(parts.length > 0 && { parts }),
   };
+}
+
+/** Returns the share of the rows' location, if the pick list has that location and the rows name no order lines. */
+function shareOf(parcel: ImportedParcel, { lines, location = "" }: FulfillCommand) {
+  const { packingView, restOfPickList: parts } = parcel;
+  const listed = parts.find((part) => foldName(part.location) === foldName(location))?.location;
+  if (lines !== undefined || listed === undefined) return undefined;
+  const share = parcelAtLocation({ ...packingView, parts }, listed);
+  // If the share does not fit a stated quantity, the rows may mean all the rest of the order.
+  if (share.length > 0) return agreesWithStatedQuantity(parcel, share) ? share : undefined;
+  // The location has only components of bundles that another location packs.
+  return finding.parcelConflict`On the pick list, ${{ at: listed }} only supplies parts for another location's parcel. Write the location that packs it, or none. If all units did leave this location, give "line" and "quantity".`;
+}
+
+/** Takes each line's units from the locations that its row names, or else from those on the pick list. */
+function partsOfLines({ state, rows, restOfPickList }: ImportedParcel, lines: LineQuantities): PickedParts {
+  return lines.flatMap((lineAndQuantity) => {
+    const row =
+      rows.find((one) => one.lineAndQuantity?.line === lineAndQuantity.line) ?? (rows[0] as ParcelRow);
+    const named = partsOfRow(state.order, { ...row, lineAndQuantity });
+    return named.length > 0 ? named : partsFromPickList(state.order, restOfPickList, lineAndQuantity);
+  });
 }

@@ -72,7 +72,7 @@ export function countedUnits(counts: Counts, stock: () => Phrase, context: PlanC
   }
   const labels = Object.entries(ruleLabels).flatMap(([rule, label]) => {
     const units = unitsByRule(rule, counts, false);
-    return units === undefined ? [] : [[rule, `${label}: ${units} units`] as const];
+    return units === undefined ? [] : [[rule, { label, units }] as const];
   });
   return unitsByRule(context.questions.ask(id, line, Object.fromEntries(labels), word), counts, false);
 }

@@ -19,7 +19,7 @@ import type { ParcelRow } from "../../../imports/interpret/parcels/parcel-row.ts
 import type { ColumnAnswers } from "../../../imports/map/column-answers.ts";
 import { findMisnumberedRow } from "../../../imports/match/parcels/misnumbered-row.ts";
 import { isPickListCurrent, type ListedParts } from "../../../imports/match/parcels/pick-list.ts";
-import type { ImportedParcel } from "../../../imports/plan/parcel-command.ts";
+import type { ImportedParcel } from "../../../imports/match/parcels/recorded-parcels.ts";
 import { lacksUnshippedUnits, type ParcelPlan, planParcel } from "../../../imports/plan/parcel-plan.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { packingOrder } from "../../../market/changes/packing-order.ts";
