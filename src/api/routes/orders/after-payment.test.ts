@@ -123,7 +123,7 @@ describe("shipping of orders", { concurrency: true }, () => {
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
     assert.match(exported, /^M,,,,25,3,116,119,/m);
     assert.deepEqual([await load(exported, "?setStock=true"), await shelf()], [200, [3, 116, 119]]);
-    await load("name,price,quantity,requires shipping\nCap,1,1,\nPass,1,1,no\n");
+    await load("name,price,quantity,requires shipping\nCap,1,1,\nPass,1,1,no\n", "?similar=new");
     assert.deepEqual(
       [await shelf("Cap"), await shelf("Pass")],
       [
