@@ -106,9 +106,8 @@ const twistWriters: Record<Twist, (draft: Draft, dice: Dice, job: Job, spare: Ro
       .set("key", dice.pick(["Kode", "Varenr", "Ihr Zeichen"]))
       .set("value", dice.pick(["Zahl", "Wartość", "Wert B"]));
   },
-  "a second column of integers"({ headings, rows, truths }, dice, job) {
+  "a second column of integers"({ headings, rows }, dice, job) {
     headings.set("other", dice.pick(["fiyat", "MRP", "Reorder level", "Ordered"]));
-    truths.push(`column=ignore=${headings.get("other")}`);
     for (const row of rows) row.other = staleValue(dice, job);
   },
   "a price merged over two rows"(draft) {

@@ -13,6 +13,7 @@ import { importLimits } from "../findings/limits.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
+import type { CandidateItems } from "../match/candidate-items.ts";
 import { lookUpCandidates } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import type { MarketLookup } from "../match/market-lookup.ts";
@@ -126,13 +127,13 @@ export class ImportPlan {
     for (const [i, row] of rows.entries()) {
       const pace = row.optionColumnsIdentity ? importLimits.slowRowsBetweenYields : importLimits.rowsPerBatch;
       if ((i + 1) % pace === 0) await setImmediate();
-      this.#record(this.#planRow(row, this.#matcher.match(row, candidates)), row.line);
+      this.#record(this.#planRow(row, this.#matcher.match(row, candidates), candidates), row.line);
     }
     await this.writer.write(this.#unwritten.splice(0));
   }
 
   /** `given` is the row as it was before matching. */
-  #planRow(given: ItemFileRow, match: MatchOutcome): Outcome {
+  #planRow(given: ItemFileRow, match: MatchOutcome, candidates: CandidateItems): Outcome {
     const [context, survey, tally] = [this.#context, this.#survey, this.#tally];
     survey.hasCounts ||= hasCount(given);
     survey.isForeignExport ||= given.exported?.isFrom(context.market) === false;
@@ -153,7 +154,8 @@ export class ImportPlan {
       const otherName = otherNameFinding(row, item, context.file);
       if (otherName?.code === "sku-conflict") return otherName;
       this.findings.add(otherName?.at(row.line));
-      if (!hasKeyOf(given, match)) this.#matchedByName.add(item.id);
+      // If the row has another item's sku, the user has chosen this item.
+      if (!hasKeyOf(given, match) && !candidates.withSku(given.sku)) this.#matchedByName.add(item.id);
       if (tally) return newSkuProblem(row, item) ?? void tally.add(row, item);
       if (keepsStock(row, item, context)) this.totals.keptStocks++;
     } else {
