@@ -158,10 +158,9 @@ test("a delivery or a count is right or asks, and true answers make it right", a
         error.problems?.find(({ choices }) => choices)?.choices?.map(({ answer }) => answer) ?? [];
       const [id = ""] = offered[0]?.split("=") ?? assert.fail("refused without a question");
       assert(!query.includes(`answer=${id}%3D`), "a question is asked once");
-      // Lines can be listed freely. Any other answer must be among the choices.
       const usable = (sheet.answers.get(id) ?? [])
         .map((value) => `${id}=${value}`)
-        .filter((answer) => offered.includes(answer) || /^rows-\d+=\d/.test(answer));
+        .filter((answer) => offered.includes(answer));
       assert(usable.length > 0, "a true answer is offered");
       query += `&answer=${encodeURIComponent(dice.pick(usable))}`;
       asked.add(id.replace(/\d+/, "N"));

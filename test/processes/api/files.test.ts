@@ -131,14 +131,15 @@ test("both `bazaar import --column` and the client library can map a file's colu
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual(
-    (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named, ...areNew)).split(
-      "\n",
-    ),
+    (await runSubcommand("import", writeTestFile("named.csv", text), "--dry-run", ...named, ...areNew))
+      .replace(/[\da-f]{16}\n$/, "ID\n")
+      .split("\n"),
     [
       "line 2: added Tea: priceMinor 450, quantity 0, availableFrom 2027-03-01T08:00:00.000Z, unit kg",
       "1 added, 0 changed, 0 unchanged: a dry run, nothing was imported",
       'columns read as name="Ware", price="Offer"',
       "warning: 1 new item starts with a stock of 0, because no column of quantities was found in the file.",
+      "to import exactly these changes, replace --dry-run with --preview ID",
       "",
     ],
   );
