@@ -79,7 +79,7 @@ export class ChangePreview {
     const { name } = change.item;
     if (this.changes.length < importLimits.listLengthMax)
       this.changes.push({ line, name, kind, values: newValues(change) });
-    if (kind === "added") return void this.#hash.update(JSON.stringify(newValues(change)));
+    if (kind === "added") return void this.#hash.update(JSON.stringify([change.item, change.links]));
     const { item, edit } = change;
     const add = (field: string, before: Value = null, after: Value = null, location?: string): void => {
       const hashed = field === "onHand" ? Number(after) - Number(before) : [before, after];
