@@ -28,7 +28,7 @@ for (const [format, count] of Object.entries(counts))
     ] as const)
       assert.match(
         await importErrorMessage(world, count("Mall", units), query),
-        /--new-location Mall\. .*"Shop location", use --same-location.* newLocation, .* sameLocation\./,
+        /--new-location Mall\. .*"Shop location", use --same-location.* newLocation=Mall, .* sameLocation=Mall=/,
       );
     const answered = await importSuccessfully(world, count("Mall", 21), same("mall=shop location"));
     assert.deepEqual([answered.addedLocations, await total()], [[], 21]);
