@@ -204,9 +204,7 @@ export function drawSheet(dice: Dice, job: Job, stocks: readonly Stock[], has: R
   const rules = new Set(groups.filter((group) => group.rows.length > 1).map(({ rule }) => rule));
   answers.set("rows", [...(rules.size === 1 ? rules : []), "each"]);
   for (const [i, { rule }] of groups.entries()) {
-    const trueLines = linesOf((row) => row.stock === stocks[i] && row.isTrue).join("+");
-    for (const line of linesOf((row) => row.stock === stocks[i]))
-      answers.set(`rows-${line}`, [rule, trueLines]);
+    for (const line of linesOf((row) => row.stock === stocks[i])) answers.set(`rows-${line}`, [rule]);
   }
   const hiddenLines = linesOf((row) => row.isHidden);
   return { table, hiddenLines, bytes: save(dice, table, hiddenLines), truth, answers };

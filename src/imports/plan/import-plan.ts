@@ -133,7 +133,7 @@ export class ImportPlan {
   }
 
   /** `given` is the row as it was before matching. */
-  #planRow(given: ItemFileRow, match: MatchOutcome, candidates: CandidateItems): Outcome {
+  #planRow(given: ItemFileRow, match: MatchOutcome, candidates?: CandidateItems): Outcome {
     const [context, survey, tally] = [this.#context, this.#survey, this.#tally];
     survey.hasCounts ||= hasCount(given);
     survey.isForeignExport ||= given.exported?.isFrom(context.market) === false;
@@ -155,7 +155,7 @@ export class ImportPlan {
       if (otherName?.code === "sku-conflict") return otherName;
       this.findings.add(otherName?.at(row.line));
       // If the row has another item's sku, the user has chosen this item.
-      if (!hasKeyOf(given, match) && !candidates.withSku(given.sku)) this.#matchedByName.add(item.id);
+      if (!hasKeyOf(given, match) && !candidates?.withSku(given.sku)) this.#matchedByName.add(item.id);
       if (tally) return newSkuProblem(row, item) ?? void tally.add(row, item);
       if (keepsStock(row, item, context)) this.totals.keptStocks++;
     } else {
