@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { byDepth } from "../../lib/depth.test-support.ts";
 import { currencyDecimals, isCurrency } from "../../market/definition/currency.ts";
 import { summarizeFile } from "../interpret/read-file.test-support.ts";
-import { localCurrencySigns } from "./local-currency-signs.ts";
+import { localCurrencySigns } from "./currency-signs.ts";
 import { readNumber } from "./numbers.ts";
 
 /** Any other currency has one country, whose code begins its own. */

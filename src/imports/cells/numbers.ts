@@ -6,48 +6,9 @@
  * The whole file decides such cases (decimal-mark.ts).
  */
 
-import { isCurrency } from "../../market/definition/currency.ts";
-import { dottedAbbreviation, localCurrencySigns } from "./local-currency-signs.ts";
+import { dottedAbbreviation, isCurrencySymbol, mayMeanCurrency } from "./currency-signs.ts";
 
 export type DecimalMark = "," | ".";
-
-const dollarCurrencies =
-  "USD AUD BBD BMD BND BSD BZD CAD FJD GYD HKD JMD KYD LRD NAD NZD SBD SGD SRD TTD TWD XCD XCG USN".split(
-    " ",
-  );
-const pesoCurrencies = "ARS CLP COP CUP DOP MXN UYU".split(" ");
-
-/** Maps each currency symbol or word to the currency codes that it can stand for. */
-const currenciesBySymbol: Readonly<Record<string, readonly string[]>> = {
-  $: [...dollarCurrencies, ...pesoCurrencies],
-  euro: ["EUR"],
-  "€": ["EUR"],
-  "£": ["GBP", "EGP", "FKP", "GIP", "SHP", "SSP", "SYP", "LBP"],
-  "¥": ["JPY", "CNY"],
-  "₹": ["INR"],
-  "₽": ["RUB"],
-  "₺": ["TRY"],
-  "₩": ["KRW", "KPW"],
-  "₴": ["UAH"],
-  "₪": ["ILS"],
-  "₫": ["VND"],
-  "฿": ["THB"],
-  "₱": ["PHP"],
-  "₦": ["NGN"],
-  "₡": ["CRC"],
-  "₲": ["PYG"],
-  "₸": ["KZT"],
-  "₾": ["GEL"],
-  "₵": ["GHS"],
-  "₮": ["MNT"],
-  "₼": ["AZN"],
-  "₭": ["LAK"],
-  "֏": ["AMD"],
-  zł: ["PLN"],
-  kč: ["CZK"],
-  ft: ["HUF"],
-  kr: ["SEK", "NOK", "DKK", "ISK"],
-};
 
 /** These capture a possible currency of up to 12 characters: `Rs` in `Rs. 99`, and `EUR` in `99 EUR`. */
 const currencyPrefix = /^([^\d.,+-][^\d+-]{0,11}?)\.?\s*(?=[\d+-])/;
@@ -78,9 +39,6 @@ const toAsciiNumber = (cell: string): string =>
     // `E0` is appended. That exponent keeps the value, and prevents `1.250E0` from being read as 1250 later.
     .replaceAll("\u066c", " ")
     .replace(/\u066b(\d+)/, ".$1E0");
-
-const isCurrencySymbol = (text: string): boolean =>
-  /^\p{Sc}$/u.test(text) || localCurrencySigns.has(text) || currenciesForSymbol(text).length > 0;
 
 interface StrippedNumber {
   /** The number without its currency and spaces: only plus or minus, digits, commas, points and exponent. */
@@ -233,33 +191,6 @@ function currencyProblem(given: string, expected: string | undefined): string | 
   if (expected === undefined) return "is an amount of money, not a number of units";
   if (given === "¢") return `is in cents; write it in ${expected}, such as 0.99`;
   return mayMeanCurrency(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
-}
-
-/** Currency symbols that appear in the display formats of a workbook's cells, in addition to those that people type. */
-const cellFormatCurrencySymbols: Readonly<Record<string, string>> = {
-  ...{ US$: "USD", R$: "BRL", A$: "AUD", CA$: "CAD", HK$: "HKD", NT$: "TWD", NZ$: "NZD", MX$: "MXN" },
-  ...{ 円: "JPY", "JP¥": "JPY", "CN¥": "CNY", 원: "KRW", R: "ZAR", Rp: "IDR", RM: "MYR" },
-};
-
-/**
- * Returns the codes of the currencies that a symbol, code or word may stand for. It omits the `localCurrencySigns`,
- * because many of those, such as `L` and `K`, usually mean something other than money.
- */
-export function currenciesForSymbol(symbol: string): readonly string[] {
-  const code = Object.hasOwn(cellFormatCurrencySymbols, symbol)
-    ? String(cellFormatCurrencySymbols[symbol])
-    : symbol;
-  if (/^[A-Z]{3}$/.test(code) && isCurrency(code)) return [code];
-  const key = symbol.toLowerCase();
-  return Object.hasOwn(currenciesBySymbol, key) ? (currenciesBySymbol[key] ?? []) : [];
-}
-
-/** Whether a symbol, code or word may stand for the currency. */
-export function mayMeanCurrency(symbol: string, currency: string): boolean {
-  return (
-    symbol === currency ||
-    [...currenciesForSymbol(symbol), ...(localCurrencySigns.get(symbol) ?? [])].includes(currency)
-  );
 }
 
 /**

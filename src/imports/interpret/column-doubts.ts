@@ -13,7 +13,6 @@ import { importLimits } from "../findings/limits.ts";
 import { headingKey } from "../map/heading-key.ts";
 import { confirmDoubts, type Doubt, isSettled, rivalDoubts } from "../map/mapping.ts";
 import { dataRecords } from "../read/data-records.ts";
-import type { FoundTable } from "../read/found-table.ts";
 import {
   inferQuantityMeaning,
   onHandAtExportHeading,
@@ -32,7 +31,7 @@ import {
 import type { ColumnField } from "./columns/user-column-mapping.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
 import type { ItemFileOptions } from "./item-file.ts";
-import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
+import { type ItemTable, isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 export type ItemDoubt = Doubt<ColumnField>;
 type Cells = readonly string[];
@@ -46,14 +45,11 @@ const textAt = (cells: Cells, index: number): string =>
   cellText((cells[index] ?? "").slice(0, testedCharactersMax));
 
 function unmappedIndexes(header: TableHeader): number[] {
-  const read = new Set([
-    ...[...header.mapping.byField.values()].flat(),
-    ...quantityColumnIndexes(header),
-    header.parentIndex,
-    header.productIdIndex,
-    header.headings.indexOf(onHandAtExportHeading),
-  ]);
-  return [...header.headings.keys()].filter((i) => !read.has(i));
+  const { mapping, parentIndex, productIdIndex, headings } = header;
+  const read = new Set(
+    [...mapping.byField.values(), quantityColumnIndexes(header), parentIndex, productIdIndex].flat(),
+  );
+  return [...headings.keys()].filter((i) => !read.has(i) && headings[i] !== onHandAtExportHeading);
 }
 
 const isKnownHeading = (heading: string, { vocabulary }: TableHeader): boolean =>
@@ -73,10 +69,7 @@ export function optionDoubts(header: TableHeader): ItemDoubt[] {
     }));
 }
 
-export async function findColumnDoubts(
-  table: FoundTable<TableHeader>,
-  options: ItemFileOptions,
-): Promise<ItemDoubt[]> {
+export async function findColumnDoubts(table: ItemTable, options: ItemFileOptions): Promise<ItemDoubt[]> {
   const { header } = table;
   const { mapping } = header;
   const { job, currency } = options;
@@ -210,7 +203,7 @@ function locationDoubts(
 
 /** Finds the columns that have one of the market's skus in a row whose own sku is missing or unknown. */
 async function skuDoubts(
-  table: FoundTable<TableHeader>,
+  table: ItemTable,
   unknown: readonly number[],
   { job, itemsWithSkus }: ItemFileOptions,
 ): Promise<ItemDoubt[]> {

@@ -61,3 +61,14 @@ test("a priced row whose sku equals its name stays an item, although one of its 
     "Top - M [T2] 500 6 of Top (Size=M)",
   ]);
 });
+
+test("the variants of one product do not change how the other rows of a table are read", async () => {
+  const others = ["Blouse,B1,S,5", "Blouse,B2,S,6", "Cap,C,L,2", "Pin,C,,1", "1984,N,,8"];
+  const read = async (lines: string[]) =>
+    (await summarizeFile(["name,sku,size,price", ...lines].join("\n"))).rows;
+  const coats = ["Coat - S [C1] 900 of Coat (Size=S)", "Coat - M [C2] 900 of Coat (Size=M)"];
+  assert.deepEqual(await read([...others, "Coat,C1,S,9", "Coat,C2,M,9"]), [
+    ...(await read(others)),
+    ...coats,
+  ]);
+});

@@ -5,7 +5,7 @@
 
 import { isCurrency } from "../../market/definition/currency.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { mayMeanCurrency } from "../cells/numbers.ts";
+import { mayMeanCurrency } from "../cells/currency-signs.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { jobRemedy, without } from "../findings/remedies.ts";
 import { headingRemarks } from "./columns/heading-meaning.ts";

@@ -1,8 +1,4 @@
-/**
- * Defines `ItemFile`, an uploaded table of items whose columns have been interpreted, and the options with which it is
- * opened. A *field* is a property of an item that a column can supply, such as the price. A *shop* is another platform,
- * such as Shopify. A `Finding` is an error, a question or a warning for the user.
- */
+/** An uploaded table of items whose columns are settled, and the options with which it is opened. */
 
 import type { DecimalMark } from "../cells/numbers.ts";
 import type { Finding } from "../findings/finding.ts";

@@ -32,10 +32,7 @@ export const cleanCellText = (text: string): string =>
 
 /** Joins a name and its suffix. If that is too long, the name is shortened, because the suffix makes it unique. */
 export function appendNameSuffix(name: string, suffix: string, warn = discardWarning): string {
-  const joined = name + suffix;
-  // This call warns if the name is too long. Its shortened result is not used, because it cuts off the suffix.
-  const fits = shortenWithWarning(joined, "name", warn) === joined;
-  if (fits) return joined;
+  if (shortenWithWarning(name + suffix, "name", warn) === name + suffix) return name + suffix;
   const keptSuffix = shortenText(suffix, suffixCodePointsMax);
   return shortenText(name, nameCodePoints - [...keptSuffix].length) + keptSuffix;
 }
@@ -43,30 +40,14 @@ export function appendNameSuffix(name: string, suffix: string, warn = discardWar
 export const appendCodeToName = (name: string, code: string, warn = discardWarning): string =>
   appendNameSuffix(name, ` (${cleanCellText(code)})`, warn);
 
-/**
- * Returns the text that follows the product's name in a variant's name, such as ` - Large` in `Mug - Large`. The text
- * is the shop's own label for the variant, or else the values of the options. `variantName` joins a product's name and
- * a label, so an empty product name yields only the suffix.
- */
+/** The text after the product's name in a variant's name, such as ` - Large`. A shop may have its own label. */
 export const variantSuffix = (shopLabel: string | undefined, options: readonly Pair[]): string =>
   variantName("", cleanCellText(shopLabel ?? optionsLabel(options)));
 
-/**
- * Converts a cell to the name that the market would store. An export puts an apostrophe before text that looks like a
- * formula, as in `'=Mug`. That apostrophe is removed.
- */
+/** The name that the market would store for a cell. */
 export const toStoredName = (text: string): string =>
   restoreFormulas(shortenText(cleanCellText(text))).normalize("NFC");
 
-/**
- * Returns the names that an imported item may get. `plainNames` are for an item whose name is free, such as `Mug`.
- * `namesWithId` are for an item whose name is taken, such as `Mug (mug-2)`. Each of the two has the item's `name` and,
- * for a variant, the name of its `product`.
- *
- * The code in an item's name is `codeIfNameTaken` if the shop's format supplies one, and otherwise the item's `id` in
- * the file. A variant whose row has no name is named after its product and options. Its code is then the product's id,
- * as in `Mug (mug-2) - Large`.
- */
 export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells: FieldTexts): PossibleNames {
   const code = codeIfNameTaken ?? id;
   const rowName = toStoredName(cells.name ?? "");

@@ -3,9 +3,8 @@
  * another one. For example, a file with `Qty received` is probably a delivery, but a count would replace the stock.
  */
 
-import { type Finding, finding } from "../findings/finding.ts";
+import { finding } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
-import type { FoundTable } from "../read/found-table.ts";
 import {
   isLineAmountHeading,
   isPriceHeading,
@@ -14,7 +13,13 @@ import {
   saysDelivered,
   saysStock,
 } from "./columns/stock-headings.ts";
-import { isExport, isOwnExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
+import {
+  type ItemTable,
+  isExport,
+  isOwnExport,
+  quantityColumnIndexes,
+  type TableHeader,
+} from "./table-header.ts";
 
 const jobWords = {
   edit: { file: "a list of items", action: "edit the items" },
@@ -37,38 +42,26 @@ function invoiceHeading(header: TableHeader, currency: string): string | undefin
   return headings.some((one) => one !== amount && isPriceHeading(one)) ? amount : undefined;
 }
 
-function hintsFromColumns(job: ItemJob, header: TableHeader, currency: string): JobHints {
+export function otherJobQuestion(job: ItemJob, { header, sheet }: ItemTable, currency: string) {
   const { headings, mapping } = header;
   const rivals = mapping.rivals.filter(({ field }) => field === "quantity").map(({ index }) => index);
-  const indexes = job === "edit" ? [...headings.keys()] : [...quantityColumnIndexes(header), ...rivals];
-  const quantityHeadings = indexes.map((i) => headings[i] ?? "");
-  const listsStockInDelivery = (one: string): boolean =>
-    job === "receive" && (saysStock(one) || isExport(header));
-  return {
+  const quantities =
+    job === "edit" ? headings : [...quantityColumnIndexes(header), ...rivals].map((i) => headings[i] ?? "");
+  const isDelivery = job === "receive";
+  const byColumns: JobHints = {
     // An invoice's columns do not confirm a delivery, or they would hide the hint of a column such as `Counted`.
-    receive:
-      quantityHeadings.find(saysDelivered) ??
-      (job === "receive" ? undefined : invoiceHeading(header, currency)),
-    count: quantityHeadings.find((one) => saysCounted(one) || listsStockInDelivery(one)),
+    receive: quantities.find(saysDelivered) ?? (isDelivery ? undefined : invoiceHeading(header, currency)),
+    count: quantities.find((one) => saysCounted(one) || (isDelivery && (saysStock(one) || isExport(header)))),
     // A count does not read `as exported`, so it cannot tell which quantities were edited.
     edit: job === "count" && !isOwnExport(header) ? headings.find((one) => one === "as exported") : undefined,
   };
-}
-
-export function otherJobQuestion(
-  job: ItemJob,
-  { header, sheet }: FoundTable<TableHeader>,
-  currency: string,
-): Finding | undefined {
   // A heading such as `Count date` also says what kind of file it is.
-  const titles = [...header.titles, sheet?.name ?? "", ...(job === "edit" ? [] : header.headings)];
+  const titles = [...header.titles, sheet?.name ?? "", ...(job === "edit" ? [] : headings)];
   const byTitle: JobHints = {
     receive: titles.find(namesDocument.receive),
     count: titles.find(namesDocument.count),
   };
-  const contrary = [hintsFromColumns(job, header, currency), byTitle].find(
-    (hints) => hints[job] === undefined && Object.values(hints).some((one) => one !== undefined),
-  );
+  const contrary = [byColumns, byTitle].find((hints) => !hints[job] && Object.values(hints).some(Boolean));
   const suggested = (["receive", "count", "edit"] as const).find((one) => contrary?.[one] !== undefined);
   if (suggested === undefined) return undefined;
   const hint = contrary?.[suggested] ?? "";

@@ -14,10 +14,7 @@ import { sourceDigest } from "./item-source.ts";
 /** The `system` of an `ItemSource` that comes from such a table. For a shop's export, it is the platform's name. */
 export const genericTableSystem = "table";
 
-/**
- * Hashes each option's name and value to short digests. Markets store these digests, so the algorithm must never
- * change.
- */
+/** Markets store these digests, so the algorithm must never change. */
 export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
   options.map(({ name, value }) => ({
     name: sourceDigest([name]).slice(0, 4),
@@ -28,11 +25,7 @@ export const optionDigests = (options: readonly Pair[]): readonly Pair[] =>
 export const storedOptionDigests = ({ variant: joinedDigests }: ItemSource): readonly Pair[] =>
   Array.from(joinedDigests.matchAll(/(.{4})(.{8})/g), ([, name = "", value = ""]) => ({ name, value }));
 
-/**
- * Builds a variant's `ItemSource` and the names that its item may get. `product` is the product's name.
- * `productKey` is a text such as `mug-2` that the table has for the product, or "". The key is not part of the source,
- * and only serves to make a name unique, as in `Mug (mug-2)`.
- */
+/** `productKey`, such as `mug-2`, is no part of the source. It only makes a name unique, and may be empty. */
 export function buildOptionColumnsIdentity(
   product: string,
   rowOptions: readonly Pair[],

@@ -65,8 +65,6 @@ export interface ExportedItem {
   readonly id: number;
   readonly priceMinor: number;
   stockAt(location: string): StockAtExport;
-  /** Whether the item had available units at export time, not counting those at `locations` and `default`. */
-  hadUnitsBesides(locations: readonly string[]): boolean;
   /** Whether the field had this text at export time. */
   had(field: Field, text: string | undefined): boolean;
 }
@@ -85,15 +83,9 @@ function fingerprint(text: string | undefined): string {
 
 /** Builds an item's `as exported` cell. `market` identifies the market. */
 export function formatExportedCell(item: ItemRow, market: string): string {
-  const marks = optionalColumnTerms.flatMap((term) => {
-    const mark = termMark(term, formatSaleTermCell(term, item.terms));
-    return mark === undefined ? [] : [mark];
-  });
-  return [...marks, formatExportedFields(item, market)].join(":");
-}
-
-/** Builds the part of the cell that follows the marks. It starts with the version, `v1` or `v2`. */
-function formatExportedFields(item: ItemRow, market: string): string {
+  const marks = optionalColumnTerms.flatMap(
+    (term) => termMark(term, formatSaleTermCell(term, item.terms)) ?? [],
+  );
   const { links, places: locationStocks } = item;
   const { quantity } = stockAt(item);
   const texts = [
@@ -108,12 +100,12 @@ function formatExportedFields(item: ItemRow, market: string): string {
     netStockAdjustment(item),
     ...texts.map(fingerprint),
   ];
-  if (links === undefined && locationStocks === undefined) return ["v1", ...parts].join(":");
+  if (links === undefined && locationStocks === undefined) return [...marks, "v1", ...parts].join(":");
   const linkFingerprints = linkColumns.map((column) => fingerprint(formatLinkCell(column, links)));
   const stocks = (locationStocks ?? []).map(
     (at) => `/${fingerprint(at.location)}:${at.quantity}:${netStockAdjustment(item, at.location)}`,
   );
-  return ["v2", ...parts, ...linkFingerprints].join(":") + stocks.join("");
+  return [...marks, "v2", ...parts, ...linkFingerprints].join(":") + stocks.join("");
 }
 
 /**
@@ -151,10 +143,6 @@ export function parseExportedCell(cell: string): ExportedItem | undefined {
       location === defaultLocation
         ? { quantity: Number(quantity), netAdjustment: Number(netAdjustment) }
         : (stockByLocation.get(fingerprint(location)) ?? { quantity: 0, netAdjustment: 0 }),
-    hadUnitsBesides(locations) {
-      const excluded = new Set(locations.map(fingerprint));
-      return [...stockByLocation].some(([location, stock]) => stock.quantity > 0 && !excluded.has(location));
-    },
     had(field, text) {
       if (optionalColumnTerms.includes(field as TermName)) {
         const exportedMark = marks.split(":").find((mark) => mark.split("=")[0] === field);

@@ -3,15 +3,13 @@
  * and `unitsInStock` all name the quantity.
  */
 import { headingCharactersMax, normalizeHeading, remarkPattern } from "../../map/heading-key.ts";
-import { allItemFields, headingQualifiers, headingsByField, type ItemField } from "./item-fields.ts";
+import { allItemFields, headingQualifiers, headingsOf, type ItemField } from "./item-fields.ts";
 
 /** Headings are compared without spaces, because some, such as `UNITSINSTOCK` and `Lagermenge`, have none. */
 const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
 
 const fieldsByName: ReadonlyMap<string, ItemField> = new Map(
-  allItemFields.flatMap((field) =>
-    headingsByField[field].map((name) => [withoutSpaces(name), field] as const),
-  ),
+  allItemFields.flatMap((field) => headingsOf(field).map((name) => [withoutSpaces(name), field] as const)),
 );
 
 /** Finds the item field that has this name or alias. */
@@ -29,7 +27,7 @@ function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemFie
   return allItemFields.flatMap((field) => {
     const qualifiers = headingQualifiers[field];
     if (qualifiers === undefined) return [];
-    const names = headingsByField[field];
+    const names = headingsOf(field);
     // One name may qualify another, as in `Inventory Qty`.
     const words = [...qualifiers, ...names.filter((name) => !name.includes(" "))];
     // Allow at most four extra words. Without a limit the pattern could backtrack heavily, because names such as

@@ -4,22 +4,7 @@
  */
 import { type TermName, termsWith } from "../../../market/items/term-declarations.ts";
 
-export type ItemField =
-  | TermName
-  | "name"
-  | "sku"
-  | "description"
-  | "category"
-  | "price"
-  | "priceMinor"
-  | "quantity"
-  | "location"
-  | "product"
-  | "options"
-  | "productTerms"
-  | "uses"
-  | "exported"
-  | "currency";
+export type ItemField = TermName | keyof typeof headingLists;
 
 /**
  * The cell texts of one row, by item field. An empty cell gives "". A field without a column is absent. `published` has
@@ -32,99 +17,57 @@ const integerTerms = termsWith("kind", "count");
 
 export const numberFields = ["price", "priceMinor", "quantity", ...integerTerms] as const;
 
-/** The headings that a stocktake sheet uses for the number of units found on the shelf. */
-const stocktakeHeadings: readonly string[] = ["counted", "physical count", "gezählt"];
-
-/**
- * The accepted headings of each field, normalised by `normalizeHeading`. The first is the canonical name, which
- * exports write. The inner arrays only keep the formatter from putting each heading on its own line.
- */
-export const headingsByField: Readonly<Record<ItemField, readonly [string, ...string[]]>> = {
-  name: [
-    "name",
-    ...["item", "item name", "product name", "article", "article name"],
-    ...["artikel", "artikelname", "artikelbezeichnung", "bezeichnung", "produkt", "produktname"],
-    ...["nom", "nom du produit", "produit", "désignation", "nombre"],
-    ...["producto", "artículo", "nome", "prodotto"],
-    ...["naam", "artikelnaam", "produto", "namn", "navn"],
-  ],
-  sku: [
-    "sku",
-    ...["code", "item code", "product code", "item number"],
-    ...["item no", "article number", "article no", "part number"],
-    ...["part no", "product id", "barcode", "bar code", "ean", "ean code", "ean 13", "gtin", "upc", "isbn"],
-    ...["artikelnummer", "artikelnr", "artikel nr", "art nr"],
-    ...["artnr", "strichcode", "référence", "reference"],
-    ...["code article", "code barres", "código", "codigo", "código de barras", "codice", "codice articolo"],
-  ],
+/** The headings of each field, as `normalizeHeading` writes them. Exports write the first. */
+const headingLists = {
+  name: `name, item, item name, product name, article, article name, artikel, artikelname,
+    artikelbezeichnung, bezeichnung, produkt, produktname, nom, nom du produit, produit,
+    désignation, nombre, producto, artículo, nome, prodotto, naam, artikelnaam, produto, namn, navn`,
+  sku: `sku, code, item code, product code, item number, item no, article number, article no,
+    part number, part no, product id, barcode, bar code, ean, ean code, ean 13, gtin, upc, isbn,
+    artikelnummer, artikelnr, artikel nr, art nr, artnr, strichcode, référence, reference,
+    code article, code barres, código, codigo, código de barras, codice, codice articolo`,
   // The API and exports call the description "title", and the category "topic".
-  description: [
-    "title",
-    ...["description", "item description", "product description", "long name", "full name"],
-    ...["titel", "beschreibung", "titre", "título", "descripción", "descrizione", "titolo", "omschrijving"],
-  ],
-  category: [
-    "topic",
-    ...["category", "product category", "group", "product group", "department", "genre", "subject"],
-    ...["thema", "kategorie", "warengruppe", "catégorie", "categoría", "categoria", "categorie"],
-  ],
-  price: [
-    "price",
-    ...["unit price", "item price", "sale price", "sales price"],
-    ...["selling price", "retail price", "list price"],
-    // PrestaShop's heading for the price. In its files, `Unit price` is the price per litre or kilogram.
-    "price tax excluded or price tax included",
-    ...["preis", "einzelpreis", "stückpreis", "verkaufspreis", "vk", "vk preis", "prix", "prix unitaire"],
-    ...["prix de vente", "precio", "precio unitario", "prezzo", "prijs", "preço", "pris", "cena"],
-  ],
-  priceMinor: [
-    "price cents",
-    "price minor",
-    "price cent",
-    "price ct",
-    "price in cents",
-    "price pence",
-    "price in pence",
-    "preis cent",
-    "preis in cent",
-  ],
-  quantity: [
-    "quantity",
-    ...stocktakeHeadings,
-    ...["qty", "stock", "in stock", "on hand", "quantity on hand"],
-    ...["stock level", "stock quantity", "units", "inventory"],
-    ...["available", "menge", "anzahl", "bestand", "lagerbestand"],
-    ...["auf lager", "stück", "quantité", "en stock"],
-    ...["cantidad", "existencias", "quantità", "giacenza", "aantal"],
-    ...["voorraad", "quantidade", "estoque", "antal"],
-  ],
-  retired: ["retired", "discontinued", "ausgelaufen", "archived"],
-  hidden: ["hidden"],
-  requiresShipping: ["requires shipping"],
-  // Yes or no: whether the item's sale dates and limits also apply to the bundles that contain the item.
-  coversBundles: ["covers bundles"],
-  maxPerOrder: ["max per order", "maximum per order"],
-  maxPerCustomer: ["max per customer", "maximum per customer"],
-  availableFrom: ["available from"],
-  availableUntil: ["available until"],
-  unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
-  location: ["location"],
-  product: ["product"],
-  // A variant's options, such as `size=42; color=red`.
-  options: ["options"],
-  // The terms of the variant's whole product, such as `max per order=2`.
-  productTerms: ["product terms"],
-  // A bundle's components with their units, such as `Ribbon=1`.
-  uses: ["uses"],
+  description: `title, description, item description, product description, long name, full name, titel,
+    beschreibung, titre, título, descripción, descrizione, titolo, omschrijving`,
+  category: `topic, category, product category, group, product group, department, genre, subject, thema,
+    kategorie, warengruppe, catégorie, categoría, categoria, categorie`,
+  // The long heading is PrestaShop's, whose `Unit price` is the price per liter or kilogram.
+  price: `price, unit price, item price, sale price, sales price, selling price, retail price,
+    list price, price tax excluded or price tax included, preis, einzelpreis, stückpreis,
+    verkaufspreis, vk, vk preis, prix, prix unitaire, prix de vente, precio, precio unitario,
+    prezzo, prijs, preço, pris, cena`,
+  priceMinor: `price cents, price minor, price cent, price ct, price in cents, price pence,
+    price in pence, preis cent, preis in cent`,
+  quantity: `quantity, counted, physical count, gezählt, qty, stock, in stock, on hand, quantity on hand,
+    stock level, stock quantity, units, inventory, available, menge, anzahl, bestand,
+    lagerbestand, auf lager, stück, quantité, en stock, cantidad, existencias, quantità,
+    giacenza, aantal, voorraad, quantidade, estoque, antal`,
+  retired: "retired, discontinued, ausgelaufen, archived",
+  hidden: "hidden",
+  requiresShipping: "requires shipping",
+  coversBundles: "covers bundles",
+  maxPerOrder: "max per order, maximum per order",
+  maxPerCustomer: "max per customer, maximum per customer",
+  availableFrom: "available from",
+  availableUntil: "available until",
+  unit: "unit, unit of measure, uom, einheit, mengeneinheit, unité, unidad, unità, eenheid",
+  location: "location",
+  product: "product",
+  options: "options",
+  productTerms: "product terms",
+  uses: "uses",
   // Bazaar's export records the item's state here, so that an import can tell which cells were edited.
-  exported: ["as exported"],
-  currency: ["currency", "währung", "devise", "moneda", "valuta"],
-};
+  exported: "as exported",
+  currency: "currency, währung, devise, moneda, valuta",
+} satisfies Record<TermName, string> & Record<string, string>;
 
-export const allItemFields = Object.keys(headingsByField) as readonly ItemField[];
+export const headingsOf = (field: ItemField): readonly string[] => headingLists[field].split(/,\s+/);
+
+export const allItemFields = Object.keys(headingLists) as readonly ItemField[];
+const canonicalHeadings = new Map(allItemFields.map((field) => [field, headingsOf(field)[0]]));
 
 /** The heading that exports and messages use for a field, such as `max per order`. */
-export const canonicalHeading = (field: ItemField): string => headingsByField[field][0];
+export const canonicalHeading = (field: ItemField): string => canonicalHeadings.get(field) ?? field;
 
 const splitWords = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
 

@@ -1,13 +1,4 @@
-/**
- * The types of one row of an imported item file. Under the headings `Item, SKU, Price`, the row `Mug, M-1, 4.50` is
- * first split into `RowCells`, which hold texts, and then parsed into an `ItemFileRow`, which holds values:
- *
- *     RowCells      { cells: { name: "Mug", sku: "M-1", price: "4.50" }, locationCells: [] }
- *     ItemFileRow   { line: 2, name: "Mug", sku: "M-1", priceMinor: 450 }
- *
- * The next stage, `match`, searches the market for the row's item. If the row's name and sku may not suffice for that
- * search, the row carries further clues, which it inherits from `RowIdentity`.
- */
+/** One row of a file of items: first as the texts of its cells, and then parsed. */
 
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import type { TermName } from "../../../market/items/term-declarations.ts";

@@ -17,10 +17,7 @@ export type LinkColumn = (typeof linkColumns)[number];
 export const formatPairsCell = (pairs: readonly Pair[] = []): string | undefined =>
   writePairs(pairs) || undefined;
 
-/**
- * Formats the cell of one column that links an item to its product or its bundle components. Returns `undefined` for an
- * empty cell.
- */
+/** Returns `undefined` for an empty cell. */
 export function formatLinkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
   switch (column) {
     case "product":

@@ -3,7 +3,7 @@
  * that can be bought. The shelf also has units that are held in carts, or committed (sold but not yet shipped).
  */
 import { normalizeHeading } from "../../map/heading-key.ts";
-import { canonicalHeading, headingsByField } from "./item-fields.ts";
+import { canonicalHeading } from "./item-fields.ts";
 import { fixedSaleTermColumns } from "./term-columns.ts";
 
 /**
@@ -52,7 +52,7 @@ export function hasHeadingsOfOwnExport(headings: readonly string[]): boolean {
   const has = (wanted: string): boolean =>
     headings.some((one) => normalizeHeading(one) === normalizeHeading(wanted));
   return (
-    [...readOnlyStockHeadings, ...headingsByField.exported].some(has) ||
+    [...readOnlyStockHeadings, canonicalHeading("exported")].some(has) ||
     fixedSaleTermColumns.every((column) => has(canonicalHeading(column)))
   );
 }

@@ -1,11 +1,4 @@
-/**
- * Reads an imported table of order numbers and tracking texts, as a spreadsheet or a program for shipping labels saves
- * it. A row such as `#17, DHL 0034` says that a parcel of order 17 is shipped. Each row is checked alone here. The
- * next stage, `match`, compares the rows with the market's orders. A `Finding` is an error, a question or a warning.
- *
- * A *label* is a parcel's shipping label, which bears its tracking text. The column `line` means an *order line*: one
- * item of an order, with its quantity.
- */
+/** Reads a table of order numbers and tracking texts. Each row is checked alone: `match` compares it with the orders. */
 
 import { setImmediate } from "node:timers/promises";
 import type { OrderNumber } from "../../../lib/units.ts";

@@ -3,7 +3,7 @@
  * date, in scientific notation, with a currency, or as a *code*. A code is an identifier such as a sku: the format
  * `"A-"000` shows 7 as `A-007`. See ECMA-376, part 1, 18.8.30 and 18.8.31.
  */
-import { currenciesForSymbol } from "../../cells/numbers.ts";
+import { currenciesForSymbol } from "../../cells/currency-signs.ts";
 
 export interface CellFormat {
   readonly isDate?: true;
