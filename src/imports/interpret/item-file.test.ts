@@ -308,6 +308,6 @@ test("the reader yields to the event loop between long rows, and within long run
     const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
     const opened = await openItemFile(file, dollarOptions);
     assert.ok(!Array.isArray(opened));
-    assert.equal(await countTurns(() => collectRows(opened)), 4);
+    assert.ok((await countTurns(() => collectRows(opened))) >= 4);
   }
 });

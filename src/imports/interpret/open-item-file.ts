@@ -62,7 +62,7 @@ export async function openItemFile(
   const converter = createRowConverter(header, job, addsUpRows);
   const mark = await surveyRows(table, converter, options);
   if (mark instanceof Finding) return [mark];
-  if (shop) for await (const record of itemRecords(table)) converter.addSource(record);
+  if (converter.needsRescan()) for await (const record of itemRecords(table)) converter.rescan(record);
   if (kind !== "edit") questions.push(await unitsQuestion(table, options));
   const rowWarnings = new WarningCollector();
   const rows = readRows(table, converter, rowWarnings, { ...options, mark, addsUpRows });

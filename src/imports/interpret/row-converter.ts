@@ -54,7 +54,7 @@ const comparableName = (name: string): string =>
   shortenText(nameKey(toSingleLine(name.slice(0, textCharactersMax))));
 
 /**
- * Pass all records to `scan`, for a shop's export all to `addSource`, and then each to `convert`. `addsUpRows` says
+ * Pass all records to `scan`, then all to `rescan`, and then each to `convert`. `addsUpRows` says
  * that `plan` adds up an item's rows, so that rows of one name are not made into variants.
  */
 export function createRowConverter(header: TableHeader, job: Job, addsUpRows: boolean) {
@@ -85,6 +85,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
   const indexesRead = new Set<number>();
   /** `null` for a name that several skus have. */
   const skuByName = new Map<string, string | null>();
+  let mayHaveProducts = groups && (parentIndex ?? indexOf("Handle")) !== undefined;
   /** Variants repeat their product's description. */
   let described = { html: "", text: "" };
 
@@ -185,17 +186,29 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
     sources,
     indexesRead,
     scan(record: TableRecord): void {
-      const [name, sku] = [record.cells[columns.get("name") ?? -1], record.cells[columns.get("sku") ?? -1]];
-      if (name && sku && !format && !isOwn) {
-        const key = comparableName(name);
-        skuByName.set(key, skuByName.has(key) && skuByName.get(key) !== sku ? null : sku);
+      if (format) {
+        const row = toRow(record);
+        if (!skipReason(row)) reader?.scan?.(row);
+        return;
       }
-      const row = reader?.scan && toRow(record);
-      if (row && !skipReason(row)) reader?.scan?.(row);
+      const [name, sku = ""] = [
+        record.cells[columns.get("name") ?? -1],
+        record.cells[columns.get("sku") ?? -1],
+      ];
+      mayHaveProducts ||= groups && !name;
+      if (!name || isOwn || !(sku || groups)) return;
+      const key = comparableName(name);
+      const known = skuByName.get(key);
+      mayHaveProducts ||= groups && known !== undefined;
+      skuByName.set(key, known === null || (known && sku && known !== sku) ? null : known || sku);
     },
-    addSource(record: TableRecord): void {
+    /** Whether `rescan` has anything to do. A table whose rows have nothing in common keeps none of them in memory. */
+    needsRescan: (): boolean => format !== undefined || mayHaveProducts,
+    /** Collects the products of a table, or the sources of a shop's items. */
+    rescan(record: TableRecord): void {
       const row = toRow(record);
-      const item = skipReason(row) ?? reader?.read(row);
+      if (!format) reader?.scan?.(row);
+      const item = format && (skipReason(row) ?? reader?.read(row));
       if (!format || typeof item !== "object" || item instanceof Finding) return;
       const cells = { ...row.cells, ...item.cells };
       sources.add(findShopKeys(format, item, cells), cells.sku);
@@ -203,7 +216,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
     /** A text completes "The row is skipped, because …". */
     convert(record: TableRecord, warn: AddRowWarning): RowCells | string | Finding {
       const given = toRow(record, warn);
-      const item = skipReason(given) ?? reader?.read(given);
+      const item = format || mayHaveProducts ? (skipReason(given) ?? reader?.read(given)) : undefined;
       if (typeof item === "string" || item instanceof Finding) return item;
       for (const heading of format?.discounts ?? []) warnAboutDiscount(given, heading);
       const row = item ? { ...given, cells: { ...given.cells, ...item.cells } } : given;
