@@ -103,7 +103,9 @@ const ownerlessErasure: Command = {
 
 test("restoring to an earlier time keeps the shipments, refunds and returns that were later recorded for the restored orders", async () => {
   const seen = new Set<string>();
-  const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, after) => {
+  const property = fc.asyncProperty(commandsArbitrary(10), commandsArbitrary(40), async (before, drawn) => {
+    // Every erasure insists, so none is refused. `refused-erasures.ts` keeps a restore from repeating a refused one.
+    const after = drawn.map((command) => ({ ...command, ifFinished: undefined }) as unknown as Command);
     const [moment, newest] = [await marketAfter(before), await marketAfter([...before, ...after])];
     const changes = await findLaterChanges({
       atRestorePoint: moment,

@@ -127,7 +127,9 @@ longTest(
     for (const batch of entriesOf(recordings).map(decodeBatch)) {
       const command = present(batch.commands[0], "a command");
       const text = commandText(command);
-      assert.ok(requiredRules(command) <= market.rules.version, `${text} needs newer rules`);
+      // An old recording has an empty actor, which marks a stranger only under newer rules.
+      const { by: _, ...withoutActor } = command;
+      assert.ok(requiredRules(withoutActor) <= market.rules.version, `${text} needs newer rules`);
       assert.ok(estimateCommandWork(command, market) >= 0, text);
       const { orders = [], journal = [] } = schema.kindOf(command).loads(command);
       const lines = orders.flatMap((number) => stored.order(number)?.order.lines ?? []);

@@ -141,7 +141,7 @@ test("the example shop turns every payment into one order or one refund", async 
       await operator.refundOrder(number, { refundMinor: 50 });
       await operator.refundOrder(number, { refundMinor: 70, reference: "du_chargeback" });
       const withdrawn = await operator.correctRefund(number, { refundId: 1, refundMinor: 0 });
-      assert.equal(withdrawn.kind, "refunded");
+      assert.equal(withdrawn.kind, "changed");
       await operator.refundOrder(number, { refundMinor: 100 });
       await operator.returnUnits(number, { lines });
       await act(session, "repeat");

@@ -206,7 +206,6 @@ test("refunds are paid out once", async (t) => {
     await refundInDashboard(order.session, 100);
     await order.shows([100, 100]);
     const dearer = await drop.exchange(order.number, 16_900);
-    await operator.setPayment(dearer, { paid: "unpaid" });
     const difference = await order.buyer.openDifference(dearer);
     await drop.pay(difference);
     await operator.returnUnits(dearer, { lines });

@@ -74,8 +74,8 @@ export async function startDropShop(t: TestContext) {
         return `${reply.status} ${await reply.text()}`;
       },
       async openDifference(order: number): Promise<Session> {
-        const { url: page } = await fetch(`${url}/difference?order=${order}`, { headers });
-        return present(standIn.sessions.get(page.split("/").at(-1) ?? ""), page);
+        const reply = await fetch(`${url}/difference?order=${order}`, { headers });
+        return present(standIn.sessions.get(reply.url.split("/").at(-1) ?? ""), await reply.text());
       },
       async checkOut(): Promise<Session> {
         const page = await (await post(`/checkout?hold=${id}`)).text();

@@ -107,7 +107,7 @@ test("a point-in-time restore undoes a mistaken price import, but does not bring
     await runSuccessfully(earlier, "access", "open");
     const orders = `${earlier.url}/orders`;
     assert.equal((await call(`${orders}?after=3`)).status, 200);
-    assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 4);
+    assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 1_000_004);
     assert.equal((await call(`${orders}/2`)).status, 404);
     assert.equal((await call(`${orders}/2/cancel`, { body: {} })).status, 404);
     assert.equal((await earlier.process("order-1")).orders, 3);

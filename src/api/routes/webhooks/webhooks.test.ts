@@ -313,5 +313,6 @@ test("a removal counts the changes that it drops, and its retry gives the same c
   assert.deepEqual(await remove(id), removed);
   assert.partialDeepStrictEqual(await remove((await addWebhook(world, url)).id), { dropped: 0 });
   t.mock.property(webhookLimits as { countedChanges: number }, "countedChanges", 100);
-  assert.deepEqual(await remove(id), { ...removed, dropped: 100, countIncomplete: true });
+  // The failing change is known without reading the feed.
+  assert.deepEqual(await remove(id), { ...removed, dropped: 101, countIncomplete: true });
 });
