@@ -30,7 +30,7 @@ import {
 } from "./columns/stock-headings.ts";
 import type { ColumnField } from "./columns/user-column-mapping.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { type ItemTable, isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 export type ItemDoubt = Doubt<ColumnField>;

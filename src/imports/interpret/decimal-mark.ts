@@ -12,7 +12,7 @@ import { decimalRemedy } from "../findings/remedies.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
 import { isLineAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { numberColumns } from "./sheet-numbers.ts";
 import type { TableHeader } from "./table-header.ts";
 

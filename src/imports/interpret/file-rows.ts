@@ -12,7 +12,7 @@ import { recordProblem } from "../read/data-records.ts";
 import type { TableRecord } from "../read/table-records.ts";
 import { type ItemFileRow, rowQuantities } from "./columns/item-row.ts";
 import { type RowFormat, readItemRow } from "./columns/read-item-row.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import type { RowConverter } from "./row-converter.ts";
 import { itemRecords } from "./sheet-numbers.ts";
 import { createStockDetailsReader, createTotalsCheck } from "./stock-rows.ts";

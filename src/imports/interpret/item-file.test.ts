@@ -7,7 +7,7 @@ import { readPairs, writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { openItemFile } from "./open-item-file.ts";
 import { collectRows, countTurns, testJob } from "./read-file.test-support.ts";
 

@@ -4,7 +4,8 @@ import { writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
 import type { FileRow } from "./file-rows.ts";
-import type { ItemFile, ItemFileOptions } from "./item-file.ts";
+import type { ItemFile } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { openItemFile } from "./open-item-file.ts";
 
 export interface FileSummary {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { summarizeFile } from "./read-file.test-support.ts";
 
 interface ShopFileCase {

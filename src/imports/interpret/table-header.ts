@@ -9,7 +9,6 @@ import { type Mapping, mapColumns, type Vocabulary } from "../map/mapping.ts";
 import type { FoundTable, TableKind } from "../read/found-table.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { ItemField } from "./columns/item-fields.ts";
-import { itemVocabulary } from "./columns/item-vocabulary.ts";
 import {
   hasHeadingsOfOwnExport,
   inferQuantityMeaning,
@@ -19,7 +18,8 @@ import {
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
 import type { ColumnField } from "./columns/user-column-mapping.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
+import { itemVocabulary } from "./item-vocabulary.ts";
 import { columnFinder, recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
 export interface TableHeader extends Headings {

@@ -8,7 +8,7 @@ import { addsToStock } from "../findings/job.ts";
 import { quoteList } from "../findings/quote-cell-text.ts";
 import { dataRecords } from "../read/data-records.ts";
 import { saysDelivered, saysPacks, saysUndelivered } from "./columns/stock-headings.ts";
-import type { ItemFileOptions } from "./item-file.ts";
+import type { ItemFileOptions } from "./item-file-options.ts";
 import { itemText } from "./stock-rows.ts";
 import { type ItemTable, isExport, quantityColumnIndexes } from "./table-header.ts";
 

@@ -5,8 +5,9 @@
 
 import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
+import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import { headingKey } from "../../map/heading-key.ts";
-import type { ShopRow } from "../shops/shop-format.ts";
+import type { FieldTexts } from "./item-fields.ts";
 import { columnRemedy, type UserColumnMapping } from "./user-column-mapping.ts";
 
 const effects = { retired: "retired", hidden: "hidden", maxPerOrder: "limited to one per order" } as const;
@@ -75,7 +76,7 @@ export const findRestrictions = (
 export function applyRestrictions(
   record: readonly string[],
   restrictions: readonly RestrictionColumn[],
-  { cells, warn }: ShopRow,
+  { cells, warn }: { readonly cells: FieldTexts; readonly warn: AddRowWarning },
   mayPublish: boolean,
 ): void {
   for (const { columnIndex, heading, free, restricts, sets } of restrictions) {

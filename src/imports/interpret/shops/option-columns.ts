@@ -3,7 +3,7 @@
 import { type Pair, readPairs } from "../../cells/pair-list.ts";
 import { headingKey } from "../../map/heading-key.ts";
 import type { RowLayout } from "./grouped-rows.ts";
-import type { ColumnFinder } from "./shop-header.ts";
+import type { ColumnFinder } from "./shop-format.ts";
 
 /** A column with the option's name, or "" if the other heading is the name, and the column with its value. */
 type OptionColumns = readonly [nameHeading: string, valueHeading: string];

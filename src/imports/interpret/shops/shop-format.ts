@@ -9,6 +9,9 @@ import { type Finding, finding } from "../../findings/finding.ts";
 import type { AddRowWarning } from "../../findings/warning-collector.ts";
 import type { FieldTexts, ItemField } from "../columns/item-fields.ts";
 
+/** Gives the index of the first column with this heading. */
+export type ColumnFinder = (heading: string) => number | undefined;
+
 export interface ShopRow {
   readonly line: number;
   /** The cell under the first of these headings that the file has, or else "". */

@@ -2,7 +2,7 @@
 import { normalizeHeading } from "../../map/heading-key.ts";
 import { declaredShopFormats } from "./declared-shop-formats.ts";
 import { magentoFormats } from "./magento.ts";
-import type { ShopFormat } from "./shop-format.ts";
+import type { ColumnFinder, ShopFormat } from "./shop-format.ts";
 import { shopifyFormats } from "./shopify.ts";
 import { square } from "./square.ts";
 import { wooCommerce } from "./woocommerce.ts";
@@ -11,9 +11,6 @@ import { wooCommerce } from "./woocommerce.ts";
 const shopFormats = [...shopifyFormats, wooCommerce, ...magentoFormats, square, ...declaredShopFormats];
 
 export const shopNames: readonly string[] = [...new Set(shopFormats.map(({ name }) => name))];
-
-/** Gives the index of the first column with this heading. */
-export type ColumnFinder = (heading: string) => number | undefined;
 
 export interface ShopHeader {
   readonly format: ShopFormat;

@@ -1,11 +1,10 @@
 /** Says which fields each job reads from a table of items, and which field a heading names. */
 
-import { changesOnlyStock, type Job } from "../../findings/job.ts";
-import { headingKey, normalizeHeading } from "../../map/heading-key.ts";
-import type { Meaning, Vocabulary } from "../../map/mapping.ts";
-import { isOptionHeading } from "../shops/option-columns.ts";
-import { createHeadingRecognizer } from "./heading-meaning.ts";
-import { canonicalHeading, type ItemField } from "./item-fields.ts";
+import { changesOnlyStock, type Job } from "../findings/job.ts";
+import { headingKey, normalizeHeading } from "../map/heading-key.ts";
+import type { Meaning, Vocabulary } from "../map/mapping.ts";
+import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
+import { canonicalHeading, type ItemField } from "./columns/item-fields.ts";
 import {
   isBinHeading,
   isItemCodeHeading,
@@ -13,9 +12,10 @@ import {
   isUnitHeading,
   saysCounted,
   saysDelivered,
-} from "./stock-headings.ts";
-import { parseLocationHeading } from "./store-columns.ts";
-import { type ColumnField, itemColumnFields, stockFields } from "./user-column-mapping.ts";
+} from "./columns/stock-headings.ts";
+import { parseLocationHeading } from "./columns/store-columns.ts";
+import { type ColumnField, itemColumnFields, stockFields } from "./columns/user-column-mapping.ts";
+import { isOptionHeading } from "./shops/option-columns.ts";
 
 /** A field's own name beats its other headings. But no heading is preferred for a price or a quantity. */
 function rankOf(field: ItemField, heading: string): number {
