@@ -7,9 +7,9 @@ import {
   readNumber,
   stripNumberFormatting,
 } from "../cells/numbers.ts";
+import type { TableRecord } from "../cells/table-records.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { decimalRemedy } from "../findings/remedies.ts";
-import type { TableRecord } from "../read/table-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
 import { isLineAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
 import type { ItemFileOptions } from "./item-file-options.ts";

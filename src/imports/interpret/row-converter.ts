@@ -11,11 +11,11 @@ import {
   toSingleLine,
 } from "../cells/fitted-text.ts";
 import { writePairs } from "../cells/pair-list.ts";
+import type { TableRecord } from "../cells/table-records.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { isReceiveOrCount, type Job } from "../findings/job.ts";
 import type { AddRowWarning } from "../findings/warning-collector.ts";
-import type { TableRecord } from "../read/table-records.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { FieldTexts, ItemField } from "./columns/item-fields.ts";
 import type { RowCells } from "./columns/item-row.ts";

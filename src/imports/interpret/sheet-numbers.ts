@@ -1,9 +1,9 @@
 /** Reads the numbers of a workbook's sheet, in the columns that the mapping says are prices, quantities or limits. */
 
 import { unambiguousNumber } from "../cells/numbers.ts";
+import type { TableRecord } from "../cells/table-records.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { dataRecords } from "../read/data-records.ts";
-import type { TableRecord } from "../read/table-records.ts";
 import { numberFields } from "./columns/item-fields.ts";
 import type { ItemTable, TableHeader } from "./table-header.ts";
 

@@ -1,10 +1,10 @@
 /** Finds the row of headings in a table, which may have a title above it, unknown headings, or no headings at all. */
 
+import { readRecords } from "../cells/table-records.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { type Job, unanswered } from "../findings/job.ts";
 import { trimCell } from "../read/data-records.ts";
 import { findHeadingRow, type HeadingRow, repeatsHeadings } from "../read/heading-row.ts";
-import { readRecords } from "../read/table-records.ts";
 import { type ColumnAnswers, findHeadingIndexes } from "./column-answers.ts";
 import type { Vocabulary } from "./mapping.ts";
 

@@ -1,6 +1,6 @@
 /** Describes an import's changes for the user. Its memory is bounded, because it keeps only what a reply lists. */
 
-import { createHash } from "node:crypto";
+import { formatHash, HashSum, hash128 } from "../../lib/hash128.ts";
 import { defaultLocation, onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { TermName } from "../../market/items/term-declarations.ts";
 import { importLimits } from "../findings/limits.ts";
@@ -64,14 +64,18 @@ export class ChangePreview {
   count = 0;
   #values: ChangedValue[] = [];
   #relativeChangeMin = -1;
-  readonly #hash = createHash("sha256");
+  readonly #hashes = new HashSum();
 
   /**
    * Identifies all changes: each new item, each edited value before and after, and the units added to each stock. A
    * delivery adds the same units whatever the stock is. A count adds other units as soon as those on hand differ.
    */
   get id(): string {
-    return this.#hash.copy().digest("hex").slice(0, 16);
+    return formatHash(this.#hashes.value()).slice(0, 16);
+  }
+
+  #identify(...facts: readonly unknown[]): void {
+    this.#hashes.add(hash128(Buffer.from(JSON.stringify(facts))));
   }
 
   add(change: ItemChange): void {
@@ -79,11 +83,11 @@ export class ChangePreview {
     const { name } = change.item;
     if (this.changes.length < importLimits.listLengthMax)
       this.changes.push({ line, name, kind, values: newValues(change) });
-    if (kind === "added") return void this.#hash.update(JSON.stringify([change.item, change.links]));
+    if (kind === "added") return void this.#identify(change.item, change.links);
     const { item, edit } = change;
     const add = (field: string, before: Value = null, after: Value = null, location?: string): void => {
       const hashed = field === "onHand" ? Number(after) - Number(before) : [before, after];
-      this.#hash.update(JSON.stringify([item.id, field, location, hashed]));
+      this.#identify(item.id, field, location, hashed);
       this.#keepIfLarge({ line, name, field, ...(location && { location }), before, after });
     };
     if (edit.priceMinor !== undefined) add("priceMinor", item.priceMinor, edit.priceMinor);

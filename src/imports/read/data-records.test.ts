@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readRecords, type TableRecord } from "../cells/table-records.ts";
 import { countTurns } from "../interpret/read-file.test-support.ts";
 import { dataRecords } from "./data-records.ts";
-import { readRecords, type TableRecord } from "./table-records.ts";
 
 const header = { separator: ",", line: 1, headings: ["name", "price"], isSheet: false };
 

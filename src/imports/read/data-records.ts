@@ -1,13 +1,13 @@
 /** Iterates over the rows below a table's heading row, with pauses, so that a large file does not block the server. */
 
 import { setImmediate } from "node:timers/promises";
+import { readSheetCell } from "../cells/sheet-cell.ts";
+import { readRecords, type TableRecord } from "../cells/table-records.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { FoundTable } from "./found-table.ts";
 import { type HeadingRow, repeatsHeadings } from "./heading-row.ts";
-import { readRecords, type TableRecord } from "./table-records.ts";
 import { decodeText } from "./text-encoding.ts";
-import { readSheetCell } from "./xlsx/sheet-cell.ts";
 
 /** The pauses are measured in characters, because rows may be empty or huge. */
 const charactersBetweenYields = 8 * 1024;

@@ -1,14 +1,14 @@
 /** Finds the table in a text file, or in one sheet of a workbook. A sheet becomes CSV, so that both are read alike. */
 
 import { setImmediate } from "node:timers/promises";
+import { quoteCsvCell, withoutValues } from "../cells/sheet-cell.ts";
+import { readRecords } from "../cells/table-records.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { byInterface, chooseSheet, without } from "../findings/remedies.ts";
 import type { HeadingRow } from "./heading-row.ts";
-import { readRecords } from "./table-records.ts";
 import { chunkBytes, decodeText, encodingOf } from "./text-encoding.ts";
-import { quoteCsvCell, withoutValues } from "./xlsx/sheet-cell.ts";
 import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
 import type { SheetText } from "./xlsx/workbook-sheets.ts";
 

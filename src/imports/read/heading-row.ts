@@ -1,5 +1,5 @@
 /** Finds an imported table's heading row, which may come after a title, and the character that separates its cells. */
-import { readRecords } from "./table-records.ts";
+import { readRecords } from "../cells/table-records.ts";
 
 export interface HeadingRow {
   readonly separator: string;

@@ -1,8 +1,8 @@
 /** Files that Bazaar would misread without a question, and the preview of what a file changes. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { readRecords } from "../../../imports/cells/table-records.ts";
 import type { Remedy } from "../../../imports/findings/finding.ts";
-import { readRecords } from "../../../imports/read/table-records.ts";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { allItems, exportItemsText, importSuccessfully } from "./import.test-support.ts";

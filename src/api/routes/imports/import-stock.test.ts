@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readRecords } from "../../../imports/read/table-records.ts";
+import { readRecords } from "../../../imports/cells/table-records.ts";
 import {
   startWorldForTest,
   type World,

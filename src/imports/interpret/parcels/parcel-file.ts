@@ -2,6 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { OrderNumber } from "../../../lib/units.ts";
+import type { TableRecord } from "../../cells/table-records.ts";
 import { Finding, finding } from "../../findings/finding.ts";
 import { type Job, unanswered } from "../../findings/job.ts";
 import { WarningCollector } from "../../findings/warning-collector.ts";
@@ -13,7 +14,6 @@ import { confirmDoubts, mapColumns, rivalDoubts } from "../../map/mapping.ts";
 import { dataRecords } from "../../read/data-records.ts";
 import { findTable, type TableKind, unreadSheetWarnings } from "../../read/found-table.ts";
 import { hiddenColumnsQuestion, hiddenRowsQuestion, hiddenSheetQuestion } from "../../read/hidden-parts.ts";
-import type { TableRecord } from "../../read/table-records.ts";
 import { findStatusColumns, type ParcelField, parcelFields, parcelVocabulary } from "./parcel-columns.ts";
 import { type ParcelRow, readParcelRow } from "./parcel-row.ts";
 

@@ -12,12 +12,12 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { cellText, formulaProblem } from "../../cells/cell-text.ts";
 import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
 import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
+import type { TableRecord } from "../../cells/table-records.ts";
 import { saysNoPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding, phrase } from "../../findings/finding.ts";
 import type { WarningCollector } from "../../findings/warning-collector.ts";
 import { recordProblem } from "../../read/data-records.ts";
 import type { HeadingRow } from "../../read/heading-row.ts";
-import type { TableRecord } from "../../read/table-records.ts";
 import { type ParcelField, readOrderNumber, type StatusColumn, voidWords } from "./parcel-columns.ts";
 
 export interface ParcelRow {

@@ -2,7 +2,7 @@
  * Gives each row of a merged cell the cell's text. A workbook stores that text only in the top left cell, and lists the
  * merged ranges after all rows.
  */
-import type { TableRecord } from "../table-records.ts";
+import type { TableRecord } from "../../cells/table-records.ts";
 
 /** Rows count from 1, and columns from 0. All four bounds belong to the range. */
 export type MergedRange = Readonly<Record<"top" | "bottom" | "left" | "right", number>>;

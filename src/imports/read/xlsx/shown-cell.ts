@@ -1,8 +1,8 @@
 /** Works out what a workbook's cell shows, from its stored value, its type and its number format. */
 import { dayMs } from "../../../lib/iso-time.ts";
 import { isErrorValue, uncomputedFormula } from "../../cells/cell-text.ts";
+import type { SheetCell } from "../../cells/sheet-cell.ts";
 import { type CellFormat, formatCode } from "./cell-format.ts";
-import type { SheetCell } from "./sheet-cell.ts";
 import { isTrue, type WorkbookContents } from "./workbook-contents.ts";
 
 export interface StoredCell {

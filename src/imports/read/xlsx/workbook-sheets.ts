@@ -1,9 +1,9 @@
 /** Converts the sheets of an .xlsx workbook to CSV. This can take seconds, so it runs in a worker thread. */
 
+import { quoteCsvCell, writeSheetCell } from "../../cells/sheet-cell.ts";
+import { readRecords, type TableRecord } from "../../cells/table-records.ts";
 import { saveAsCsvAdvice } from "../../findings/remedies.ts";
-import { readRecords, type TableRecord } from "../table-records.ts";
 import { type MergedRange, withMergedCells } from "./merged-cells.ts";
-import { quoteCsvCell, writeSheetCell } from "./sheet-cell.ts";
 import { type StoredCell, shownCell } from "./shown-cell.ts";
 import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
 import {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
+import { withoutValues } from "../../cells/sheet-cell.ts";
 import { openItemFile } from "../../interpret/open-item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
-import { withoutValues } from "./sheet-cell.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";

@@ -7,7 +7,7 @@
  */
 
 import { importLimits } from "../findings/limits.ts";
-import type { CellValue } from "./xlsx/sheet-cell.ts";
+import type { CellValue } from "./sheet-cell.ts";
 
 export interface TableRecord {
   /** The line on which the record begins, from 1. */
