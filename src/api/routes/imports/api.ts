@@ -137,7 +137,7 @@ export const api = featureApi({
         "Import a file from a spreadsheet or a shop system, to edit items, receive a delivery or count the stock. If any row is refused, nothing is imported. The body is the file: text, or an .xlsx workbook.",
       allow: allowOperators("stock"),
       query: importOptions,
-      unreadBody: tableBody("name,price,quantity\nSomething else,17.99,10\n"),
+      unreadBody: tableBody("sku,name,price,quantity\nMUG-1,Mug,17.99,10\n"),
       reply: data(importSummarySchema),
       errors: [fileRefusedError, "outcome-unknown", "internal"],
       refusalsOf: ["stage-import", "commit-import"],
