@@ -99,7 +99,9 @@ async function sendParts(
     // An empty part means that a page had no matching rows. Many such pages may follow, so restart the connection's
     // timeout.
     if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
-    else if (!response.write(part)) await whenDrained(response, request.socket);
+    // Write bytes. Node measures a string in bytes when it asks us to wait, but in characters when it decides whether
+    // to emit "drain", so a text beyond ASCII could wait forever.
+    else if (!response.write(Buffer.from(part))) await whenDrained(response, request.socket);
   }
   if (isDisconnected(http)) return;
   if (!response.headersSent) response.writeHead(200, headers);
