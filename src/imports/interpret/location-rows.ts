@@ -10,7 +10,12 @@ import type { FileRow } from "./file-rows.ts";
 const { itemsMax, locationsMax } = requestLimits;
 /** Bounds the cost of merging. */
 const notCarryingMax = 2_000;
-const lists = ["stocksElsewhere", "unitsDeductedByShop", "locationsNotCarryingItem"] as const;
+const lists = [
+  "stocksElsewhere",
+  "unitsDeductedByShop",
+  "onHandAtExport",
+  "locationsNotCarryingItem",
+] as const;
 /** Any other field must be equal in the rows of one item that have it. */
 const mayDiffer: ReadonlySet<string> = new Set([
   ...[...lists, "name", "quantityAtDefault", "line", "unreadableCell", "bin", "binLocation", "labels"],

@@ -27,6 +27,7 @@ import { createRowConverter, type RowConverter } from "./row-converter.ts";
 import { itemRecords, mergedUnitsProblem } from "./sheet-numbers.ts";
 import {
   type ItemTable,
+  internalHeadings,
   itemTableKind,
   mapItemColumns,
   mappedIndexes,
@@ -68,11 +69,10 @@ export async function openItemFile(
   const rowWarnings = new WarningCollector();
   const rows = readRows(table, converter, rowWarnings, { ...options, mark, addsUpRows });
   const indexesRead = (): number[] => [...mappedIndexes(header), ...converter.indexesRead];
-  // Staff do not edit the column `as exported`, so they may hide it.
   const hiddenColumns = () =>
     hiddenColumnsQuestion(
       table,
-      indexesRead().filter((i) => i !== columns.get("exported")),
+      indexesRead().filter((i) => !internalHeadings.includes(headings[i] ?? "")),
     );
   return {
     table,

@@ -1,5 +1,6 @@
 /** Reads what only the rows of a delivery note or a count sheet have: totals, bins, units of measure and further codes. */
 
+import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
@@ -45,9 +46,11 @@ export function createStockDetailsReader(header: TableHeader, location: string |
     const binLocation = text(columns.get("location")) || location;
     // `unitsQuestion` asks about packs.
     const unitOfMeasure = unitIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
-    const onHandAtExport = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
+    const quantity = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
     return {
-      ...(onHandAtExport !== undefined && { onHandAtExport }),
+      ...(quantity !== undefined && {
+        onHandAtExport: [{ location: binLocation ?? defaultLocation, quantity }],
+      }),
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       ...(unitOfMeasure && { unitOfMeasure }),
       labels: labelIndexes

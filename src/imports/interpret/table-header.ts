@@ -41,6 +41,9 @@ export interface TableHeader extends Headings {
 
 export type ItemTable = FoundTable<TableHeader>;
 
+/** Staff do not edit these columns, so they may hide them. */
+export const internalHeadings = ["as exported", onHandAtExportHeading];
+
 export const itemTableKind = (options: ItemFileOptions): TableKind<TableHeader> => ({
   findHeader(start, isSheet) {
     const { job, currency, userColumnMapping = new Map() } = options;
@@ -61,7 +64,7 @@ export const itemTableKind = (options: ItemFileOptions): TableKind<TableHeader> 
   },
   score: ({ shop, mapping, perLocationColumns, headings }) =>
     shop ? 3 : Math.min(2, mapping.byField.size + perLocationColumns.length || Number(headings.length > 1)),
-  internalHeading: "as exported",
+  internalHeadings,
 });
 
 /** `locationsAreBins` says that a column `Location` names shelves. It does so if the user has named another, or none. */

@@ -113,11 +113,13 @@ export class ImportLocations {
 
   /** Returns the row with its locations named as in the market. `mayNameBins` says that a column names them. */
   resolve(given: ItemFileRow, mayNameBins: boolean): ItemFileRow | Finding {
-    // These two fields put no units anywhere, so an unknown name in them is no error.
+    // These fields put no units anywhere, so an unknown name in them is no error.
     const notCarrying = given.locationsNotCarryingItem?.flatMap((name) => this.find(name)?.name ?? []);
     const binLocation = given.binLocation && this.find(given.binLocation)?.name;
+    const rename = (one: LocationQuantity) => ({ ...one, location: this.#marketName(one.location) });
     const { stocksElsewhere, ...row } = {
       ...given,
+      ...(given.onHandAtExport && { onHandAtExport: given.onHandAtExport.map(rename) }),
       ...(binLocation && { binLocation }),
       ...(notCarrying && { locationsNotCarryingItem: notCarrying }),
     };
@@ -130,16 +132,12 @@ export class ImportLocations {
         return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. Write all of its units there under one name.`;
       stocks.set(location.name, { location: location.name, quantity });
     }
-    const deducted = row.unitsDeductedByShop?.map((one) => ({
-      ...one,
-      location: this.#marketName(one.location),
-    }));
     return {
       ...row,
       ...toRowStocks([...stocks.values()]),
       ...(row.quantityAtDefault === undefined &&
         stocks.has(defaultLocation) && { isDefaultLocationNamed: true }),
-      ...(deducted && { unitsDeductedByShop: deducted }),
+      ...(row.unitsDeductedByShop && { unitsDeductedByShop: row.unitsDeductedByShop.map(rename) }),
     };
   }
 

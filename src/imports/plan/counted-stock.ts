@@ -37,7 +37,7 @@ export const countsOf = (row: ItemFileRow): Count[] =>
     lacksLocation: location === defaultLocation && lacksLocation(row),
     bin: row.bin ?? "",
     deductedByShop: row.unitsDeductedByShop?.find((at) => at.location === location)?.quantity ?? 0,
-    onHandAtExport: row.onHandAtExport,
+    onHandAtExport: row.onHandAtExport?.find((at) => at.location === location)?.quantity,
   }));
 
 export const isOwnCountSheet = ({ file }: PlanContext): boolean =>
@@ -60,7 +60,7 @@ export function countedDeltas(
   if (waitsForLocation(item, counts, context)) return undefined;
   const deltas = uncountedDeltas(item, counts, context);
   if (deltas instanceof Finding) return deltas;
-  for (const count of counts) {
+  for (const count of counts.filter((one) => isCurrent(one, item, context))) {
     const delta = deltaToReach(count, item, context);
     if (delta instanceof Finding) return delta;
     deltas.push({ location: count.location, delta });
@@ -69,6 +69,24 @@ export function countedDeltas(
     if (!deltas.some((one) => one.location === location))
       deltas.push({ location, delta: -stockAt(item, location).quantity });
   return deltas;
+}
+
+const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
+const movedLabels = {
+  skip: "Leave these rows out: I will count them again",
+  counted: "I counted them after they had moved",
+};
+
+/** Our count sheet records what was on hand. A count from before units left or arrived would undo that movement. */
+function isCurrent(count: Count, item: ItemRow, { questions, file }: PlanContext): boolean {
+  const { line, location, quantity, onHandAtExport: before } = count;
+  const now = onHand(stockAt(item, location));
+  if (before === undefined || before === now || quantity === now) return true;
+  const answer = questions.ask("moved", line, movedLabels, () => {
+    return finding.movedStock`${{ item: item.name }} had ${{ before }} units on hand at ${{ location }} when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
+  });
+  if (answer === "skip") file.rowWarnings.add(line, movedWarning);
+  return answer === "counted";
 }
 
 /** A count without a location would go to `default`, although the market may have the same units elsewhere. */

@@ -3,7 +3,7 @@
  * item gets one change after the last row. Its reserved units are thus deducted once, and its limit holds for the sum.
  */
 
-import { defaultLocation, onHand, stockAt } from "../../market/items/item-stock.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
@@ -26,11 +26,6 @@ interface TalliedItem {
 const listedUnitsMax = 10;
 
 const bundleWarning = finding.stockMeaning`Only the bundle's own stock rises, and not that of the items that it uses.`;
-const movedWarning = finding.skippedRow`The count is skipped, because the stock has moved since the export.`;
-const movedLabels = {
-  skip: "Leave these rows out: I will count them again",
-  counted: "I counted them after they had moved",
-};
 
 /** A cell with 0 is a count, and so is one that says "not stocked". A blank cell is not. */
 export const hasCount = (row: ItemFileRow): boolean =>
@@ -117,26 +112,16 @@ function talliedDeltas(
       );
   }
   const totals = Array.from(groups.values(), (group) => totalOf(group, item, context));
-  if (totals.includes(undefined)) return undefined;
+  if (!totals.every((total) => total !== undefined)) return undefined;
   const unstocked = otherRows.flatMap((row) => row.locationsNotCarryingItem ?? []);
-  const kept = totals.flatMap((total) => total ?? []);
-  const deltas = countedDeltas(item, kept, unstocked, context);
+  const deltas = countedDeltas(item, totals, unstocked, context);
   return Array.isArray(deltas) ? (stockProblem(item, deltas, context) ?? deltas) : deltas;
 }
 
-/** Returns one count for all those of a location, none if the user skips them, or undefined if they wait for an answer. */
-function totalOf(group: readonly Count[], item: ItemRow, context: PlanContext): Count[] | undefined {
+/** Returns one count for all those of a location, or undefined if they wait for an answer. */
+function totalOf(group: readonly Count[], item: ItemRow, context: PlanContext): Count | undefined {
   const first = group.find(({ lacksLocation }) => lacksLocation) ?? (group[0] as Count);
-  const { location } = first;
-  const quantity = countedUnits(group, () => describeStock(item, location), context);
-  if (quantity === undefined) return undefined;
-  // Our count sheet records what was on hand. A count from before units left or arrived would undo that movement.
-  const now = onHand(stockAt(item, location));
-  const moved = group.find(({ onHandAtExport = now }) => onHandAtExport !== now);
-  if (moved === undefined || quantity === now) return [{ ...first, quantity }];
-  const answer = context.questions.ask("moved", moved.line, movedLabels, () => {
-    return finding.movedStock`${{ item: item.name }} had ${{ before: moved.onHandAtExport }} units on hand at ${{ location }} when the sheet was exported, and has ${{ now }} now. Was it counted after that change?`;
-  });
-  if (answer === "skip") context.file.rowWarnings.add(moved.line, movedWarning);
-  return answer && (answer === "skip" ? [] : [{ ...first, quantity }]);
+  const quantity = countedUnits(group, () => describeStock(item, first.location), context);
+  const onHandAtExport = group.find((one) => one.onHandAtExport !== undefined)?.onHandAtExport;
+  return quantity === undefined ? undefined : { ...first, quantity, onHandAtExport };
 }

@@ -28,8 +28,8 @@ export interface TableKind<Header> {
    * known column, 1 for a single one, 2 for an ordinary table, and 3 for a shop platform's export.
    */
   score(header: Header): number;
-  /** The heading of a column that is not meant for people. It is read even if hidden columns are skipped. */
-  readonly internalHeading?: string;
+  /** The headings of columns that record the state at an export. They are read even if hidden columns are skipped. */
+  readonly internalHeadings?: readonly string[];
 }
 
 /** A table as CSV text, with its heading row. */
@@ -101,7 +101,7 @@ async function findSheet<Header extends HeadingRow>(
   const tables: { readonly sheet: SheetText; readonly table: FoundTable<Header> | Finding }[] = [];
   for (const sheet of sheets) {
     if (options.sheet !== undefined && options.sheet.toLowerCase() !== sheet.name.toLowerCase()) continue;
-    const bytes = skips("hidden-columns") ? await visibleColumns(sheet, kind.internalHeading) : sheet.bytes;
+    const bytes = skips("hidden-columns") ? await visibleColumns(sheet, kind.internalHeadings) : sheet.bytes;
     tables.push({ sheet, table: findTableInText(bytes, "utf-8", kind, true) });
     await setImmediate();
   }
@@ -129,12 +129,12 @@ async function findSheet<Header extends HeadingRow>(
 /** Empties the cells of the hidden columns, so that the other columns keep their indexes. */
 async function visibleColumns(
   { bytes, hiddenColumns }: SheetText,
-  keptHeading?: string,
+  keptHeadings: readonly string[] = [],
 ): Promise<Uint8Array> {
   const emptied = new Set(hiddenColumns);
   const lines: string[] = [];
   for (const { cells } of readRecords(decodeText(bytes, "utf-8"), ",")) {
-    if (keptHeading !== undefined) emptied.delete(cells.indexOf(keptHeading));
+    for (const heading of keptHeadings) emptied.delete(cells.indexOf(heading));
     const shown = cells.map((cell, i) => (emptied.has(i) ? "" : quoteCsvCell(cell)));
     lines.push(shown.join());
     if (lines.length % importLimits.rowsPerBatch === 0) await setImmediate();

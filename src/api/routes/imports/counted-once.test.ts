@@ -1,6 +1,7 @@
 /** The law: units are counted once, and following a remedy gives the right stock. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
 import {
   startWorldForTest,
   type World,
@@ -23,6 +24,33 @@ test("a count sheet does not undo what has left or arrived since its export", as
   await importSuccessfully(world, sheet, "?job=count&answer=moved=counted");
   assert.equal(await mugs(world), 20);
   assert.deepEqual(await problemsWithDefaults(world, sheet, "?job=count"), []);
+});
+
+test("a count sheet's moved rows are asked about with `setStock`, and if its record is hidden", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity @ default,quantity @ north\nMug,M,5,20,7");
+  await importSuccessfully(world, "sku,quantity\nM,3", "?delivery=A&location=north");
+  const sheet = "sku,name,location,on hand at export,counted\nM,Mug,default,20,19\nM,Mug,North,7,7";
+  const moved = [{ code: "moved-stock", facts: { location: "north", before: 7, now: 10 } }];
+  const xml = sheetXml(sheet.split("\n").map((line) => line.split(",")));
+  const body = buildWorkbook({
+    A: xml.replace("<sheetData>", '<cols><col min="4" max="4" hidden="1"/></cols>$&'),
+  });
+  for (const query of ["job=count", "job=count&answer=hidden-columns=skip", "setStock=true"]) {
+    const { error } = (await world.get(`/stocks/import?${query}`, { method: "POST", body })).body;
+    assert.partialDeepStrictEqual(error, { problemCount: 1, problems: moved }, query);
+  }
+  await importSuccessfully(world, sheet, "?setStock=true&answer=moved=skip");
+  assert.equal(await mugs(world), 29);
+});
+
+test("an invoice without totals sets no selling prices unasked, and is received without a question", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,sku,price,quantity\nMug,M,12.50,20");
+  const invoice = "Invoice 17\nSKU,Qty,Unit Price\nM,10,4.10";
+  assert.partialDeepStrictEqual(await problemsWithDefaults(world, invoice), [{ code: "other-job" }]);
+  await importSuccessfully(world, invoice, "?delivery=17");
+  assert.partialDeepStrictEqual(await allItems(world), [{ sku: "M", price: 12.5, quantity: 30 }]);
 });
 
 test("a note is added once, whatever its name and location are the second time", async (t) => {

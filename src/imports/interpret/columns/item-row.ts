@@ -79,7 +79,7 @@ export interface ItemFileRow extends RowIdentity {
    */
   readonly unitOfMeasure?: string;
   /** In Bazaar's count sheet, the units that were on hand when it was exported. */
-  readonly onHandAtExport?: number;
+  readonly onHandAtExport?: readonly LocationQuantity[];
   /** The filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }

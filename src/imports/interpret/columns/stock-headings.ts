@@ -53,6 +53,7 @@ export const namesDocument = {
   receive: containing(
     "(?:delivery|d[ie]spatch) ?(?:note|docket)s?|packing ?(?:list|slip)|goods recei(?:pts?|ved)",
     "lieferschein|bon de livraison|albarán|pakbon",
+    "invoice|purchase order|rechnung|facture|factura|fattura|factuur",
   ),
   count: containing(
     "stock ?tak(?:e|ing)|(?:stock|cycle|inventory) counts?|count (?:sheet|date)|physical inventory",
