@@ -63,7 +63,7 @@ test("the typed client manages webhooks, ships orders and imports items", async 
     { kind: "item-changed", counted: true, item: { committed: 2, onHand: 4 } },
   ]);
 
-  const file = "name;price;quantity\nKäse;3,50;12\n";
+  const file = "name;sku;price;quantity\nKäse;K;3,50;12\n";
   assert.partialDeepStrictEqual(await client.importItems(file, { dryRun: true }), {
     kind: "imported",
     added: 1,

@@ -7,9 +7,11 @@ import { eventually } from "../../../lab/harness/wait.ts";
 import { findProgram } from "../../../scripts/debian-tools.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
-import { skipWithoutPostgres } from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
+import {
+  PostgresCluster,
+  skipWithoutPostgres,
+} from "../../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { MockS3 } from "../../../src/storage/archive/objects/mock-s3.test-support.ts";
-import { startPostgres } from "../disposable-hosts.test-support.ts";
 import { codeBlock, GuideReader } from "../guide-reader.test-support.ts";
 import { registerCleanup } from "../market.test-support.ts";
 import { skipWithoutProxy, startProxy } from "../proxy.test-support.ts";
@@ -155,7 +157,9 @@ test("docs/several-machines.md starts three hosts that sell from one stock, and 
 }, async (t) => {
   const s3 = await MockS3.start();
   registerCleanup(t, () => s3.close());
-  const [, user, password = "", servers] = /\/\/(\w+):(.*)@(.*)\?/.exec((await startPostgres(t))()) ?? [];
+  const postgres = await PostgresCluster.start("primary", "first", "second");
+  registerCleanup(t, () => postgres.close());
+  const [, user, password = "", servers] = /\/\/(\w+):(.*)@(.*)\?/.exec(postgres.url("shop")) ?? [];
   const values: Readonly<Record<string, string>> = {
     ...s3.environment,
     AWS_REGION: "us-east-1",
@@ -165,7 +169,7 @@ test("docs/several-machines.md starts three hosts that sell from one stock, and 
   };
   const setup = codeBlock("several-machines", "--join")
     .replace(/(\w+)=…/g, (_, name: string) => `${name}='${values[name]}'`)
-    .replace("USER@DB1,DB2/DATABASE", `${user}@${servers}`)
+    .replace("USER@DB1,DB2,DB3/DATABASE", `${user}@${servers}`)
     .replace("BUCKET", "shop")
     .replace("0.0.0.0", "127.0.0.1");
   const hosts: GuideReader[] = [];

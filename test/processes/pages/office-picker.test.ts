@@ -221,7 +221,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
   });
 
   await t.test("an import shows the file's own columns, and asks where its units lie", async () => {
-    await startImport("Edit items", "Artikel,Preis,Bestand,covers bundles,Limit\nNib,3,9,yes,2\n");
+    await startImport("Edit items", "Artikel,Preis,Bestand,covers bundles,Limit,sku\nNib,3,9,yes,2,NIB\n");
     await page.getByRole("alert").getByText("at which location").waitFor();
     assert.ok(await main.getByRole("button", { name: "Import", exact: true }).isDisabled());
     assert.deepEqual(await main.locator(".file-columns option:checked").allTextContents(), [
@@ -230,6 +230,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       "Units in stock",
       "Cover bundles",
       "not read",
+      "SKU or barcode",
     ]);
     await box("Limit").selectOption("Most units in one order");
     await box("covers bundles").selectOption("not read");
