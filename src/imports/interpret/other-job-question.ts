@@ -56,7 +56,11 @@ export function otherJobQuestion(job: ItemJob, { header, sheet }: ItemTable, cur
     edit: job === "count" && !isOwnExport(header) ? headings.find((one) => one === "as exported") : undefined,
   };
   // A heading such as `Count date` also says what kind of file it is.
-  const titles = [...header.titles, sheet?.name ?? "", ...(job === "edit" ? [] : headings)];
+  const titles = [
+    ...header.titles,
+    sheet?.name ?? "",
+    ...(job === "edit" && isExport(header) ? [] : headings),
+  ];
   const byTitle: JobHints = {
     receive: titles.find(namesDocument.receive),
     count: titles.find(namesDocument.count),
