@@ -15,7 +15,9 @@ export class FindingList {
   add(found: Finding | undefined): undefined {
     if (found === undefined) return;
     if (stopsImport(found.code)) {
-      if (++this.problemCount <= importLimits.listLengthMax) this.problems.push(found);
+      // An answer about the columns may solve the other problems, so that question comes first.
+      this.problems.splice(found.code === "which-columns" ? 0 : this.problemCount, 0, found);
+      if (++this.problemCount > importLimits.listLengthMax) this.problems.pop();
     } else if (++this.warningCount <= importLimits.listLengthMax) this.warnings.push(found);
   }
 

@@ -8,7 +8,7 @@ import { exceedsNameLength, foldName } from "../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
-import { addsToStock, replacesStock } from "../findings/job.ts";
+import { addsToStock, changesOnlyStock, replacesStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { headingKey } from "../map/heading-key.ts";
 import { confirmDoubts, type Doubt, isSettled, rivalDoubts } from "../map/mapping.ts";
@@ -23,10 +23,13 @@ import {
   isCodeHeading,
   isLineAmountHeading,
   isNumberingHeading,
+  isPackagingHeading,
   isPriceHeading,
+  isSingleUnit,
   isSiteHeading,
   saysCounted,
   saysDelivered,
+  saysPacks,
 } from "./columns/stock-headings.ts";
 import type { ColumnField } from "./columns/user-column-mapping.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
@@ -80,6 +83,7 @@ export async function findColumnDoubts(table: ItemTable, options: ItemFileOption
   const possible = [
     ...rivalDoubts(mapping).filter(({ field }) => field !== "quantity" || !isStockJob),
     ...priceDoubts(header),
+    ...(changesOnlyStock(job) ? unitDoubts(header, unknown) : []),
     ...(isStockJob && !job.answers.has("quantity") ? quantityDoubts(header, unmapped, options) : []),
     ...unclearNumberColumns(header, currency).map((one): ItemDoubt => ({ ...one, reason: "heading" })),
     ...(isExport(header) ? [] : [...cellDoubts(header), ...locationDoubts(header, unknown, options)]),
@@ -146,6 +150,17 @@ function quantityDoubts(
     doubts.push({ index, field: "quantity", reason: "rival" });
   return doubts;
 }
+
+/** Any word may be a unit under a heading such as `Pack`, or under a blank one. Elsewhere only one such as `Carton` is. */
+const unitDoubts = (header: TableHeader, unknown: readonly number[]): ItemDoubt[] =>
+  unknown.flatMap((index): ItemDoubt | [] => {
+    const heading = header.headings[index] ?? "";
+    const takesAnyWord = heading === "" ? header.isKnown : isPackagingHeading(heading);
+    const isUnit = (text: string): boolean =>
+      takesAnyWord ? /\p{L}/u.test(text) && !isSingleUnit(text) : !text.includes(" ") && saysPacks(text);
+    if (isKnownHeading(heading, header)) return [];
+    return { index, field: "unit", reason: "units", when: [(cells) => isUnit(textAt(cells, index))] };
+  });
 
 /** `In stock` may have yes and no, and `Uses` may say in words what an item is good for. */
 function cellDoubts({ columns, headings }: TableHeader): ItemDoubt[] {

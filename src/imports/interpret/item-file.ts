@@ -30,7 +30,7 @@ export interface ItemFile {
   /** Warnings about ignored data that may have been meant for import. Complete only after all rows have been read. */
   warnings(): readonly Finding[];
   /** The unanswered questions about the table as a whole. Complete only after all rows have been read. */
-  questions(): readonly Finding[];
+  questions(changesPrices: boolean): readonly Finding[];
   /** Collects the warnings about single rows. `warnings` has those about the whole file. */
   readonly rowWarnings: WarningCollector;
   /** Whether the sku column was detected by a heading such as `Product ID`. Another system may reuse such ids. */

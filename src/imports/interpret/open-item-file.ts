@@ -32,6 +32,7 @@ import {
   mapItemColumns,
   mappedIndexes,
   quantityMeanings,
+  type TableHeader,
 } from "./table-header.ts";
 import { unitsQuestion } from "./units-question.ts";
 
@@ -46,14 +47,13 @@ export async function openItemFile(
   const { header } = table;
   const { shop, columns, headings } = header;
   const kind = baseKindOf(job);
-  const questions = [
-    hiddenRowsQuestion(table),
-    otherJobQuestion(kind === "track" ? "edit" : kind, table, currency),
-  ];
+  const questions = [hiddenRowsQuestion(table)];
+  const otherJob = (changesPrices: boolean) =>
+    otherJobQuestion(kind === "track" ? "edit" : kind, table, currency, changesPrices);
   const aboutColumns = columnQuestion(table, await describe(table, await findColumnDoubts(table, options)));
   const readsNumbers = aboutColumns !== undefined || numberFields.some((field) => columns.has(field));
   const unsettled = [aboutColumns ?? [], headingsQuestion(header, job, readsNumbers)].flat();
-  if (unsettled.length > 0) return [...unsettled, ...unanswered(job, questions)];
+  if (unsettled.length > 0) return [...unsettled, ...unanswered(job, [...questions, otherJob(false)])];
   const problem =
     headerProblem(header, currency, options.location)?.at(header.line).withHeadingsToChoose(headings) ??
     mergedUnitsProblem(table);
@@ -78,7 +78,9 @@ export async function openItemFile(
     table,
     shop: shop?.format,
     sources: converter.sources,
-    columns: new Map(Array.from(columns, ([field, i]) => [field, headings[i] || `${i + 1}`])),
+    columns: new Map(
+      Array.from([...columns, ...countedColumn(header)], ([field, i]) => [field, headings[i] || `${i + 1}`]),
+    ),
     perLocationColumns: header.perLocationColumns,
     quantityMeaningAt: quantityMeanings(header),
     skusAreProductIds:
@@ -90,16 +92,26 @@ export async function openItemFile(
     },
     columnTable: await describe(table, [], indexesRead()),
     warnings: () => unreadSheetWarnings(table),
-    questions: () => unanswered(job, [...questions, hiddenSheetQuestion(table), hiddenColumns()]),
+    questions: (changesPrices) =>
+      unanswered(job, [otherJob(changesPrices), ...questions, hiddenSheetQuestion(table), hiddenColumns()]),
     rowWarnings,
     rows: columns.has("location") && !addsUpRows ? await mergeLocationRows(rows) : rows,
   };
 }
 
-/** Asks about the columns that may tell variants apart. Call it if a row would change an item that only a name finds. */
+/** Asks about the columns that may tell variants apart. Call it if the plan `reliesOnNames`. */
 export async function optionColumnsQuestion({ table }: ItemFile): Promise<Finding | undefined> {
   const doubts = await confirmDoubts(table, table.header.mapping, optionDoubts(table.header));
   return columnQuestion(table, await describe(table, doubts));
+}
+
+/** Asks for the column of names, if one may be among the ignored ones. Call it if no row has an item. */
+export function nameColumnQuestion(file: ItemFile): Finding | undefined {
+  const { byField, named } = file.table.header.mapping;
+  if (byField.has("name") || byField.has("product") || named.byField.has("name")) return undefined;
+  return file.ignoredColumns().length > 0
+    ? columnQuestion(file.table, { ...file.columnTable, missing: ["name"] })
+    : undefined;
 }
 
 async function findItemTable(bytes: Uint8Array, options: ItemFileOptions): Promise<ItemTable | Finding> {
@@ -140,6 +152,13 @@ async function surveyRows(
   return options.decimalMark ?? marks?.result() ?? ".";
 }
 
+/** The column of quantities that a reply names, if a shop's format prefers it to the mapped one. */
+function countedColumn({ shop, mapping, firstCells }: TableHeader): (readonly ["quantity", number])[] {
+  const headings = mapping.named.byField.has("quantity") ? [] : (shop?.format.countedHeadings ?? []);
+  const index = headings.map((one) => shop?.columnIndexOf(one) ?? -1).find((i) => firstCells.has(i));
+  return index === undefined ? [] : [["quantity", index]];
+}
+
 function describe(
   table: ItemTable,
   doubts: readonly ItemDoubt[],
@@ -155,5 +174,7 @@ function describe(
       ({ columnIndex, name }) => [columnIndex, `quantity @ ${name.slice(0, 100)}`] as const,
     ),
   ]);
-  return describeColumns(table, vocabulary, mapping, doubts, otherMeanings);
+  const byField = new Map(mapping.byField);
+  for (const [field, index] of countedColumn(table.header)) byField.set(field, [index]);
+  return describeColumns(table, vocabulary, { ...mapping, byField }, doubts, otherMeanings);
 }

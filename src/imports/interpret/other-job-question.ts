@@ -8,6 +8,7 @@ import { jobRemedy } from "../findings/remedies.ts";
 import {
   isLineAmountHeading,
   isPriceHeading,
+  isUnitPriceHeading,
   namesDocument,
   saysCounted,
   saysDelivered,
@@ -31,18 +32,25 @@ type ItemJob = keyof typeof jobWords;
 /** For each job, a heading or title that suggests it, if any. */
 type JobHints = Readonly<Partial<Record<ItemJob, string | undefined>>>;
 
-/** An invoice has a price and a total for each row. A list of the stock may have both too. */
-function invoiceHeading(header: TableHeader, currency: string): string | undefined {
+/** An invoice has a price and a total for each row, or a quantity and a unit price. A list of the stock may have them too. */
+function invoiceHeading(header: TableHeader, currency: string, changesPrices: boolean): string | undefined {
   const { headings, columns } = header;
   const quantityHeading = headings[columns.get("quantity") ?? -1] ?? "";
   if (saysStock(quantityHeading) || isExport(header)) return undefined;
+  const price = headings[columns.get("price") ?? -1] ?? "";
   const amount = headings.find(
     (one) => one !== quantityHeading && isLineAmountHeading(one.replace(currency, "")),
   );
-  return headings.some((one) => one !== amount && isPriceHeading(one)) ? amount : undefined;
+  if (amount && headings.some((one) => one !== amount && isPriceHeading(one))) return amount;
+  return changesPrices && columns.has("quantity") && isUnitPriceHeading(price) ? price : undefined;
 }
 
-export function otherJobQuestion(job: ItemJob, { header, sheet }: ItemTable, currency: string) {
+export function otherJobQuestion(
+  job: ItemJob,
+  { header, sheet }: ItemTable,
+  currency: string,
+  changesPrices: boolean,
+) {
   const { headings, mapping } = header;
   const rivals = mapping.rivals.filter(({ field }) => field === "quantity").map(({ index }) => index);
   const quantities =
@@ -50,7 +58,9 @@ export function otherJobQuestion(job: ItemJob, { header, sheet }: ItemTable, cur
   const isDelivery = job === "receive";
   const byColumns: JobHints = {
     // An invoice's columns do not confirm a delivery, or they would hide the hint of a column such as `Counted`.
-    receive: quantities.find(saysDelivered) ?? (isDelivery ? undefined : invoiceHeading(header, currency)),
+    receive:
+      quantities.find(saysDelivered) ??
+      (isDelivery ? undefined : invoiceHeading(header, currency, changesPrices)),
     count: quantities.find((one) => saysCounted(one) || (isDelivery && (saysStock(one) || isExport(header)))),
     // A count does not read `as exported`, so it cannot tell which quantities were edited.
     edit: job === "count" && !isOwnExport(header) ? headings.find((one) => one === "as exported") : undefined,

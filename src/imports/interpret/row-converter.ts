@@ -80,6 +80,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
     format?.columns.retired?.some((one) => indexOf(one) !== undefined);
   const skipped = Object.entries(format?.skipped ?? {});
   const writeNames = uniqueNameWriter(format?.listsOnlyStock === true);
+  const keepsTexts = isReceiveOrCount(job) || format?.listsOnlyStock;
   const sources = new FileSources();
   /** The columns that have been looked up by heading so far. */
   const indexesRead = new Set<number>();
@@ -125,7 +126,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
     // Such a name suggests a missing quotation mark, and is refused.
     if (name.length > textCharactersMax) return {};
     const isShared = sku && skuByName.get(comparableName(name)) === null;
-    if (isShared && !isReceiveOrCount(job))
+    if (isShared)
       warn(finding.adjustedValue`Rows with different skus have this name, so the sku is added to it.`);
     cells.name = isShared
       ? appendCodeToName(toSingleLine(name), sku, warn)
@@ -220,8 +221,12 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       if (typeof item === "string" || item instanceof Finding) return item;
       for (const heading of format?.discounts ?? []) warnAboutDiscount(given, heading);
       const row = item ? { ...given, cells: { ...given.cells, ...item.cells } } : given;
+      // A file that changes no texts adjusts them only to find its items.
+      const adjusted = keepsTexts
+        ? { ...row, warn: (one: Finding) => void (one.code === "adjusted-value" || warn(one)) }
+        : row;
       // The texts of Bazaar's own export came from a market, so they need no adjustment.
-      const identity = item ? adjustGroupedRow(row, item) : isOwn ? {} : adjustPlainRow(row);
+      const identity = item ? adjustGroupedRow(adjusted, item) : isOwn ? {} : adjustPlainRow(adjusted);
       const locationCells = header.perLocationColumns.map(({ name: location, columnIndex }) => {
         const cell = record.cells[columnIndex] ?? "";
         return { location, cell: format?.convertLocationCell?.(cell, row, location) ?? cell };

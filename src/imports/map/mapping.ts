@@ -27,6 +27,7 @@ export interface Vocabulary<Field extends string> {
 export const doubtReasons = {
   rival: "is one of several with the same meaning",
   numbers: "has integers, which may be the units",
+  units: "may say that the quantities are not single pieces",
   skus: "has skus of your items",
   locations: "may name locations",
   variants: "may tell variants apart, which a name alone does not",

@@ -51,7 +51,7 @@ export class NewItems {
     const list = (fact: string, names: readonly string[]) =>
       phrase`${{ [fact]: names.slice(0, listedNamesMax) }}${names.length > listedNamesMax ? " and more" : ""}`;
     const addedNames = added.map(({ name }) => name);
-    return finding.similarTitle`The file adds ${list("added", addedNames)}, and has no row for your ${list("omitted", omitted)}. No skus tell them apart. If all added items are new, say ${newItemsRemedy}. If one is an existing item, give its row the item's name and options, or give both the same sku.`.at(
+    return finding.similarTitle`The file adds ${list("added", addedNames)}, and has no row for your ${list("omitted", omitted)}. No skus tell them apart. If all added items are new, say ${newItemsRemedy}. If one is an existing item, give its row the name and options that the item has now. To rename an item, export the items and edit it there.`.at(
       added[0]?.line,
     );
   }

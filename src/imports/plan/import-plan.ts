@@ -45,8 +45,8 @@ export class ImportPlan {
   readonly skippedUnknown = { count: 0, rows: [] as Pick<ItemFileRow, "line" | "name" | "sku">[] };
   readonly preview = new ChangePreview();
   readonly writer: ChangeWriter;
-  /** Whether the file changes an item that a row has found only by its name and options. */
-  changesItemByName = false;
+  /** Whether a row that has only a name and options changes an item, or repeats an earlier row's item. */
+  reliesOnNames = false;
   readonly #context: PlanContext;
   readonly #lookup: MarketLookup;
   readonly #matcher: RowMatcher;
@@ -56,6 +56,7 @@ export class ImportPlan {
   readonly #matchedByName = new Set<number>();
   readonly #unwritten: ItemChange[] = [];
   readonly #survey = { hasCounts: false, hasKnownItems: false, isForeignExport: false, withoutQuantity: 0 };
+  #changesPrices = false;
   #batchSize: number = importLimits.rowsPerBatch;
 
   constructor(file: ItemFile, options: PlanOptions, lookup: MarketLookup, locations = new ImportLocations()) {
@@ -77,7 +78,8 @@ export class ImportPlan {
     if (findings.problemCount === 0 && (await this.#planRows())) {
       await this.#finish();
       // A file that differs from the earlier delivery of its name may only lack the answers that were given then.
-      const questions = !delivery?.earlier || delivery.differsFromEarlier ? file.questions() : [];
+      const questions =
+        !delivery?.earlier || delivery.differsFromEarlier ? file.questions(this.#changesPrices) : [];
       // A file without any known item can be neither a delivery nor a count.
       findings.addUrgent(questions.filter(({ code }) => code !== "other-job" || this.#survey.hasKnownItems));
     }
@@ -169,7 +171,9 @@ export class ImportPlan {
     const hasUnits = rowQuantities(row).length > 0;
     if (change.kind === "added") this.#newItems.add(row);
     if (change.kind === "added" && !change.item.hasNoStock && !hasUnits) survey.withoutQuantity++;
-    return this.#seen.add(source ? { ...change, source } : change, hasUnits);
+    const outcome = this.#seen.add(source ? { ...change, source } : change, hasUnits);
+    this.reliesOnNames ||= outcome instanceof Finding && outcome.code === "repeated-item" && !given.sku;
+    return outcome;
   }
 
   #record(outcome: Outcome, line?: number): undefined {
@@ -181,7 +185,8 @@ export class ImportPlan {
     this.totals[outcome.kind]++;
     if (outcome.kind !== "unchanged" || outcome.source) this.#unwritten.push(outcome);
     if (outcome.kind === "unchanged") return;
-    this.changesItemByName ||= outcome.kind === "changed" && this.#matchedByName.has(outcome.item.id);
+    this.reliesOnNames ||= outcome.kind === "changed" && this.#matchedByName.has(outcome.item.id);
+    this.#changesPrices ||= outcome.kind === "changed" && outcome.edit.priceMinor !== undefined;
     this.preview.add(outcome);
     warnOfSaleChanges(outcome, this.#context);
   }

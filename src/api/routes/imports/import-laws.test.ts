@@ -167,3 +167,58 @@ test("the preview lists the largest relative change first, and texts last", asyn
     ],
   );
 });
+
+test("a unit price beside a quantity is a question if it would change a price", async (t) => {
+  const { dryRun } = await openShop(t);
+  const asked = async (file: string, query = "") => codes((await dryRun(file, query)).problems);
+  for (const heading of ["Unit Price", "Einzelpreis", "Prix unitaire HT", "Precio unitario"]) {
+    const invoice = `SKU,Qty,${heading}\nTEA,3,4.10`;
+    assert.deepEqual(await asked(invoice), ["other-job"], heading);
+    assert.deepEqual(await asked(invoice, "setStock=true"), ["other-job"]);
+    assert.deepEqual(await asked(invoice, "answer=job=edit"), []);
+    assert.deepEqual(await asked(`SKU,Qty,${heading}\nTEA,3,12.90`), []);
+    assert.deepEqual(await asked(`SKU,${heading}\nTEA,4.10`), []);
+  }
+});
+
+test("a column that may have units of measure is a question, unless they are pieces", async (t) => {
+  const { dryRun } = await openShop(t);
+  const asked = async (file: string, query = receive) => codes((await dryRun(file, query)).problems);
+  for (const end of ["Pack\nTEA,2,Tray", "Verpackung\nTEA,2,Stiege", "\nTEA,2,Tray", "Form\nTEA,2,Karton"]) {
+    const file = `sku,quantity,${end}`;
+    for (const job of [receive, "job=count"])
+      assert.deepEqual(await asked(file, job), ["which-columns"], end);
+    assert.match(String(await asked(file, `${receive}&column=unit=3`)), /^(unknown-unit|doubtful-units)$/);
+    assert.deepEqual(await asked(file, `${receive}&column=ignore=3`), []);
+  }
+  for (const end of ["Pack\nTEA,2,pcs", "Note\nTEA,2,in the blue box"])
+    assert.deepEqual(await asked(`sku,quantity,${end}`), []);
+});
+
+test("rows of one name are offered a column of unknown meaning as their options", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file = "name,Flavour,price\nGum,mint,3\nGum,cocoa,4";
+  const remedies = (await dryRun(file, "similar=new")).problems.flatMap((one) => one.remedies ?? []);
+  assert.ok(remedies.some(({ value }) => value === "options=Flavour"));
+  assert.partialDeepStrictEqual(await dryRun(file, "similar=new&column=options=Flavour"), { added: 2 });
+});
+
+test("a count's reply names the column that it reads, and no change of a name or a sku", async (t) => {
+  const { dryRun } = await openShop(t);
+  const file =
+    "Handle,Title,SKU,Location,Committed,Available,On hand\ntea,Tea,TEA,default,0,10,6\ntea-2,Tea,TEA,default,0,,";
+  const reply = await dryRun(file, "job=count");
+  assert.partialDeepStrictEqual(reply, {
+    columns: { quantity: "On hand" },
+    columnTable: { columns: [{ heading: "On hand", field: "quantity" }] },
+  });
+  assert.ok(!codes(reply.warnings).includes("adjusted-value"));
+});
+
+test("a list of new items whose names have an unknown heading gets the question about columns first", async (t) => {
+  const { dryRun } = await openShop(t);
+  const rows = Array.from({ length: 200 }, (_, i) => `B-${i};Milch ${i};1,29\n`).join("");
+  const file = `Barcode;Zeile1;Preis\n${rows}`;
+  assert.partialDeepStrictEqual((await dryRun(file, "")).problems[0], { facts: { missing: ["name"] } });
+  assert.partialDeepStrictEqual(await dryRun(file, "column=name=2"), { added: 200 });
+});

@@ -8,7 +8,12 @@ import {
   startWorldForTest,
   type World,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { allItems, importSuccessfully, problemsWithDefaults } from "./import.test-support.ts";
+import {
+  allItems,
+  exportItemsText,
+  importSuccessfully,
+  problemsWithDefaults,
+} from "./import.test-support.ts";
 
 const itemsNamed = async (world: World, pattern: RegExp): Promise<string[]> =>
   (await allItems(world)).flatMap(({ name, price, quantity }) =>
@@ -24,6 +29,20 @@ test("a corrected name without a sku is asked about once, however much it differ
     assert.equal(problems.length, 1);
   }
   assert.deepEqual(await itemsNamed(world, /Steel|Boiler/), ["Steel kettel 9 5"]);
+});
+
+test("the advice for a corrected name leaves the stock as it is", async (t) => {
+  const world = await startWorldForTest(t);
+  await importSuccessfully(world, "name,price,quantity\nSteel kettel,9,5");
+  const [question] = await problemsWithDefaults(world, "name,price,quantity\nSteel kettle,9,5");
+  assert.match(
+    question?.problem ?? "",
+    /the name and options that the item has now\. To rename an item, export/,
+  );
+  assert.deepEqual(await problemsWithDefaults(world, "name,sku,price,quantity\nSteel kettel,K1,9,5"), []);
+  const renamed = (await exportItemsText(world)).replace("Steel kettel", "Steel kettle");
+  assert.deepEqual(await problemsWithDefaults(world, renamed), []);
+  assert.deepEqual(await itemsNamed(world, /Steel/), ["Steel kettle 9 5"]);
 });
 
 test("new items are asked about exactly if no skus tell them from an item without a row", async () => {

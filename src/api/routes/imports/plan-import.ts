@@ -6,7 +6,11 @@ import { type Finding, finding, phrase } from "../../../imports/findings/finding
 import { isReceiveOrCount, unanswered } from "../../../imports/findings/job.ts";
 import type { ItemFile } from "../../../imports/interpret/item-file.ts";
 import type { ItemFileOptions } from "../../../imports/interpret/item-file-options.ts";
-import { openItemFile, optionColumnsQuestion } from "../../../imports/interpret/open-item-file.ts";
+import {
+  nameColumnQuestion,
+  openItemFile,
+  optionColumnsQuestion,
+} from "../../../imports/interpret/open-item-file.ts";
 import { ImportLocations, renamingAdvice } from "../../../imports/match/import-locations.ts";
 import { DeliveryNote, foldDeliveryName } from "../../../imports/plan/delivery-note.ts";
 import { ImportPlan } from "../../../imports/plan/import-plan.ts";
@@ -79,7 +83,10 @@ export async function planImport(
   await plan.compare();
 
   // 4. Ask the questions that depend on the changes.
-  if (plan.changesItemByName) plan.findings.add(await optionColumnsQuestion(file));
+  if (plan.reliesOnNames) plan.findings.add(await optionColumnsQuestion(file));
+  const lacksItems =
+    plan.findings.problems[0]?.code === "unknown-item" && !Object.values(plan.totals).some(Boolean);
+  if (lacksItems && !isReceiveOrCount(job)) plan.findings.add(nameColumnQuestion(file));
   // Older replicas cannot answer the query.
   if (delivery && !earlierDelivery && hasRulesVersion(context.replicas.rules, safeDefaultsSince))
     plan.findings.addUrgent(unanswered(job, [await repeatedDeliveryQuestion(tables, delivery)]));

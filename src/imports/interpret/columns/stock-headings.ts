@@ -64,6 +64,9 @@ export const namesDocument = {
 export const isPriceHeading = containing(
   "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",
 );
+export const isUnitPriceHeading = containing(
+  "unit ?price|per unit|einzelpreis|stückpreis|prix unitaire|precio unitario",
+);
 /** Whether a heading names the money due for an invoice's line. */
 export const isLineAmountHeading = consistingOf(
   "(?:line|net|total)?(?:amount|total)|(?:total|ext|extended)price|(?:gesamt)?betrag|gesamt(?:preis)?|montant|importe",
@@ -90,6 +93,9 @@ export const isSiteHeading = consistingOf(
 /** Whether a cell, such as `Cartons` or `12pk`, speaks of packs. */
 export const saysPacks = containing(
   "\\d*(?:cartons?|ctns?|cases?|cs|box(?:es)?|bx|pack(?:et|age)?s?|pk[gt]?s?|crates?|pallets?|dozens?|do?z|kartons?|paletten?|colis|cajas?)\\d*",
+);
+export const isPackagingHeading = containing(
+  "pack(?:age|aging|ing)?|verpackung\\S*|gebinde|vpe|emballage|envase",
 );
 /** Whether a column has the unit of measure, such as `pcs` or `kg`. */
 export const isUnitHeading = consistingOf(

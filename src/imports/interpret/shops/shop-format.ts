@@ -71,6 +71,8 @@ export interface ShopFormat {
   readonly appliedRestriction?: string;
   /** The headings of the units that are sold but not shipped. The shop's quantity does not include them. */
   readonly committedHeadings?: readonly string[];
+  /** The headings from which the quantity is computed instead, if one of them is filled. */
+  readonly countedHeadings?: readonly string[];
   /** The headings of discounts, which are not applied. */
   readonly discounts?: readonly string[];
   /** The rows that are skipped, by the reason. */

@@ -86,6 +86,7 @@ export const shopifyFormats: readonly ShopFormat[] = [
     requiredHeadings: ["Handle", "Option1 Value|SKU", "Location", quantities.join("|")],
     columns: { ...inventory.columns, location: ["Location"], quantity: quantities },
     converters: { sku, quantity: availableQuantity },
+    countedHeadings: ["On hand (new)", "On hand"],
     committedHeadings: ["Committed (not editable)", "Committed"],
   },
   {
