@@ -274,19 +274,10 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     assert.equal((await api("GET", "items/Nib")).quantity, 8);
   });
 
-  await t.test("a count asks about an item's first stock at an existing location", async () => {
+  await t.test("a count previews an item's first stock at an existing location", async () => {
     await api("POST", "locations", { name: "Pier" });
-    await startImport("Count the stock", "name,on hand @ Pier\nNib,2\n");
-    await main.getByText('The total of "Nib" goes from 8 to 10.').waitFor();
-    await click("Count the units at Pier as well");
-    await click("Import");
-    await page.waitForURL(/items$/);
-    assert.equal((await api("GET", "items/Nib")).quantity, 10);
-  });
-
-  await t.test("a count can say that its location is the existing default", async () => {
-    await startImport("Count the stock", "name,on hand @ default\nNib,2\n");
-    await click("Count the units at default as well");
+    await startImport("Count the stock", "name,on hand @ Pier\nNib,4\n");
+    await main.getByRole("row", { name: "Nib On hand at Pier 0 4" }).waitFor();
     await click("Import");
     await page.waitForURL(/items$/);
     assert.equal((await api("GET", "items/Nib")).quantity, 12);
@@ -321,7 +312,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
       await main.getByText("Answer each question above").waitFor();
       assert.equal(await main.getByRole("button", { name: "Import", exact: true }).count(), 0);
       await assertAccessible(page, "questions about a count");
-      await choose(/recounts.*: 93 units/);
+      await choose("A later row recounts the same bin");
       await click("Import");
       await told("1 changed");
       assert.equal((await api("GET", "items/Cup")).quantity, 93);
@@ -367,7 +358,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
     await choose("Count the stock");
     const [file] = await Promise.all([page.waitForEvent("download"), click("Export a count sheet")]);
     const sheet = readFileSync(await file.path(), "utf8");
-    await startImport("Count the stock", sheet.replace("CUP-1,Cup,default,", "$&91"));
+    await startImport("Count the stock", sheet.replace(/CUP-1,Cup,default,\d+,/, "$&91"));
     await click("Import");
     await told("1 changed");
     assert.equal((await api("GET", "items/Cup")).quantity, 91);
