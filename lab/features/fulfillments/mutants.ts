@@ -196,7 +196,7 @@ const recordMutants: MutantTable = {
   },
   "imported-parcel-ships-again": {
     rule: "a table of parcels can be imported again",
-    file: "imports/plan/parcel-command.ts",
+    file: "imports/plan/parcel-plan.ts",
     from: "once: true,",
     to: "",
   },

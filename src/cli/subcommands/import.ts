@@ -4,8 +4,9 @@ import { readFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import type { components } from "../../client/api.generated.ts";
 import type { fileFlags, importSubcommands } from "../../features/imports/operation.ts";
-import { quoteCellText } from "../../imports/findings/quote-cell-text.ts";
-import { parseUserColumnMapping } from "../../imports/interpret/columns/user-column-mapping.ts";
+import { quoteCellText } from "../../imports/findings/finding.ts";
+import { itemColumnFields } from "../../imports/interpret/columns/item-fields.ts";
+import { parseColumnAnswers } from "../../imports/map/column-answers.ts";
 import {
   CommandFailure,
   type ExitCode,
@@ -161,7 +162,7 @@ export async function importFile(
   extraParameters: Readonly<Record<string, string | boolean | readonly string[] | undefined>>,
 ): Promise<ExitCode> {
   const { column, decimal, encoding, location, preview, sheet } = flags;
-  const mappingOrError = parseUserColumnMapping(column);
+  const mappingOrError = parseColumnAnswers(column, itemColumnFields);
   // The error begins with the name of the parameter, `column`, which the dashes turn into the flag.
   if (typeof mappingOrError === "string") throw usageFailure(`--${mappingOrError}.`);
   const parameters = {

@@ -1,4 +1,4 @@
-/** Reads the text of a cell in any imported table, and detects cells in which a spreadsheet left no usable value. */
+/** Reads the text of a cell in any imported table: what it says, or that a spreadsheet left no usable value. */
 
 import { type Finding, finding } from "../findings/finding.ts";
 import { toSingleLine } from "./fitted-text.ts";
@@ -42,3 +42,7 @@ export function formulaProblem(what: string, cell: string): Finding | undefined 
   if (!isErrorValue(cell)) return undefined;
   return finding.damagedValue`The ${what} ${{ cell }} is a spreadsheet's error value. Fix the formula in that cell.`;
 }
+
+/** A cell that says yes, or no, in several languages. */
+export const saysYesPattern = /^(?:yes|y|true|1(?:[.,]0+)?|x|ja|j|wahr|oui|vrai|sí|si|verdadero|vero)$/i;
+export const saysNoPattern = /^(?:no|n|false|0(?:[.,]0+)?|nein|falsch|non|faux|falso)$/i;

@@ -22,7 +22,7 @@ export function shortenText(text: string, codePoints: number = requestLimits.nam
   return `${removeInvisibleCharacters(start.slice(0, codePoints - 1).join("")).trimEnd()}…`;
 }
 
-const namedHtmlEntities: ReadonlyMap<string, string> = new Map(
+const namedHtmlEntities = new Map(
   Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: " " }),
 );
 

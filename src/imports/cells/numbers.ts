@@ -3,10 +3,11 @@
  * `1.8E+01`.
  *
  * Most numbers show by themselves whether their decimal mark is a comma or a point. But `1,234` may mean 1234 or 1.234.
- * The whole file decides such cases (decimal-mark.ts).
+ * The whole file decides such cases (number-columns.ts).
  */
 
 import { dottedAbbreviation, isCurrencySymbol, mayMeanCurrency } from "./currency-signs.ts";
+import { monthNamePattern } from "./spoiled-codes.ts";
 
 export type DecimalMark = "," | ".";
 
@@ -40,22 +41,17 @@ const toAsciiNumber = (cell: string): string =>
     .replaceAll("\u066c", " ")
     .replace(/\u066b(\d+)/, ".$1E0");
 
-interface StrippedNumber {
-  /** The number without its currency and spaces: only plus or minus, digits, commas, points and exponent. */
-  readonly number: string;
-  /** The currency symbol or code beside the number. */
-  readonly currency: string | undefined;
-}
-
-/** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
-export function stripNumberFormatting(cell: string): StrippedNumber {
-  if (/^[\d.,]*$/.test(cell)) return { number: cell, currency: undefined };
-  // No number is this long, and the steps below are slow on a huge text.
-  if (cell.length > 100) return { number: cell, currency: undefined };
+/**
+ * Removes what only decorates a number: spaces and apostrophes between thousands, and a currency's symbol or code. What
+ * remains has only plus or minus, digits, commas, points and an exponent.
+ */
+export function stripNumberFormatting(cell: string): { number: string; currency?: string | undefined } {
+  // No number has 100 characters, and the steps below are slow on a huge text.
+  if (/^[\d.,]*$/.test(cell) || cell.length > 100) return { number: cell };
   const isAscii = /^[\x20-\x7e]*$/.test(cell);
   // Leave a cell with superscript digits unchanged. They may be cents or a footnote, and the normalisation below would
   // turn them into ordinary digits.
-  if (!isAscii && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
+  if (!isAscii && /\p{No}/u.test(cell)) return { number: cell };
   const text = (isAscii ? cell : toAsciiNumber(cell))
     .trim()
     // On price tags, `12,-` means `12,00`, and `12€50` means `12,50€`.
@@ -63,7 +59,7 @@ export function stripNumberFormatting(cell: string): StrippedNumber {
     .replace(/(?<=\d)([€$])(\d\d)$/, ",$2$1")
     // Cape Verde's escudo has `$` as its decimal mark: `12$50 CVE` means `12,50 CVE`.
     .replace(/\$(?=\d\d CVE$)/, ",");
-  if (multiplierSuffix.test(text)) return { number: text, currency: undefined };
+  if (multiplierSuffix.test(text)) return { number: text };
   // In `Rs. 99`, the symbol is `Rs`, and the affix is all of `Rs. `.
   const [affix, symbol = ""] = currencyPrefix.exec(text) ?? currencySuffix.exec(text) ?? [];
   const currency = symbol.replaceAll(" ", "");
@@ -71,10 +67,8 @@ export function stripNumberFormatting(cell: string): StrippedNumber {
   // The point in `$.99` is a decimal point and must stay, but the one in `Rs.99` ends an abbreviation.
   const isDecimalPoint = /^\.\d[\dE]*$/.test(text.slice(symbol.length)) && !dottedAbbreviation.test(symbol);
   const numberText = hasCurrency ? text.replace(isDecimalPoint ? symbol : affix, "") : text;
-  return {
-    number: numberText.replace(/(?<=\d)[ '’](?=\d{3}(?!\d))/g, ""),
-    currency: hasCurrency ? currency : undefined,
-  };
+  const number = numberText.replace(/(?<=\d)[ '’](?=\d{3}(?!\d))/g, "");
+  return hasCurrency ? { number, currency } : { number };
 }
 
 /** Captures the plus or minus sign, the body (digits, commas and points) and the exponent. */
@@ -143,10 +137,8 @@ export interface NumberFormat {
  * Parses a cell as an exact number, scaled by 10^decimals: `17.99` with 2 decimals gives 1799. On error it returns a
  * phrase such as "is negative", which the caller appends to the cell's text.
  */
-export function readNumber(
-  cell: string,
-  { mark, decimals, currency: expected, isSigned }: NumberFormat,
-): number | string {
+export function readNumber(cell: string, format: NumberFormat): number | string {
+  const { mark, decimals, isSigned } = format;
   // Most cells are small integers, which need none of the steps below. 9 digits and 6 decimals fit a safe integer.
   if (/^\d{1,9}$/.test(cell) && decimals <= 6) return Number(cell) * 10 ** decimals;
   const { number, currency: given } = stripNumberFormatting(cell);
@@ -154,7 +146,7 @@ export function readNumber(
   const detectedMark = detectDecimalMark(body, exponent) ?? mark;
   const decimalMark = detectedMark === "either" ? mark : detectedMark;
   if (body === "" || !isNumberWithMark(body, decimalMark)) return explainNotANumber(number);
-  const problem = given === undefined ? undefined : currencyProblem(given, expected);
+  const problem = given === undefined ? undefined : currencyProblem(given, format.currency);
   if (problem !== undefined) return problem;
   const parts = body.split(decimalMark).map((part) => part.replace(/\D/g, ""));
   const [whole = "", fraction = ""] = withoutFloatError(parts);
@@ -208,12 +200,9 @@ function withoutFloatError(parts: readonly string[]): readonly string[] {
     .split(".");
 }
 
-/** The first letters of the months in western European languages. */
-const monthStart =
-  "jan|ene|gen|f[eé][bv]|m[aä]r|mr[tz]|a[bpv]r|ma[gijy]|mei|ju[iln]|giu|lug|aug|ago|aoû|se[pt]|o[cktu]t|nov|d[eéi][csz]";
 /** Matches dates such as `12.03.2027`, `12. Okt` and `Oct-12`. */
 const datePattern = new RegExp(
-  String.raw`^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^(?:${monthStart})\p{L}{0,6}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$`,
+  String.raw`^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^${monthNamePattern}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$`,
   "iu",
 );
 

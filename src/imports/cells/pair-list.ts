@@ -15,31 +15,16 @@ export function writePairs(pairs: readonly Pair[]): string {
   return pairs.map(({ name, value }) => `${escapePairText(name)}=${escapePairText(value)}`).join("; ");
 }
 
-/** Matches one token: an escaped character (which it captures), a run of ordinary text, or a single `;`, `=` or `\`. */
-const tokenPattern = /\\([;=\\])|[^;=\\]+|./gs;
+/** Captures a name and its value, in which a backslash may escape the next character. */
+const pairPattern = /((?:\\[;=\\]|[^;=])*)(?:=((?:\\[;=\\]|[^;])*))?/g;
+const unescapePairText = (text = ""): string => text.replace(/\\([;=\\])/g, "$1").trim();
 
 /**
  * Parses a cell, and trims each name and value. Only the first `=` of a pair ends its name, so `a=b=c` has the value
  * `b=c`. Blank text between two semicolons is ignored.
  */
 export function readPairs(cell: string): readonly Pair[] {
-  const pairs: Pair[] = [];
-  // The name of the current pair. It is `undefined` until the pair's first `=` has been read.
-  let name: string | undefined;
-  // The name or value that is being read.
-  let text = "";
-  // The extra token ends the last pair, which need not have a semicolon of its own.
-  const tokens = [...cell.matchAll(tokenPattern), [";"]];
-  for (const [token, escapedCharacter] of tokens) {
-    if (token === ";") {
-      if (name !== undefined) pairs.push({ name: name.trim(), value: text.trim() });
-      else if (text.trim() !== "") pairs.push({ name: text.trim(), value: "" });
-      name = undefined;
-      text = "";
-    } else if (token === "=" && name === undefined) {
-      name = text;
-      text = "";
-    } else text += escapedCharacter ?? token;
-  }
-  return pairs;
+  return [...cell.matchAll(pairPattern)]
+    .filter(([pair]) => pair.trim() !== "")
+    .map(([, name, value]) => ({ name: unescapePairText(name), value: unescapePairText(value) }));
 }

@@ -6,13 +6,10 @@
 
 /** Matches `4.00638E+12`, and captures the decimals `00638`. */
 const scientificPattern = /^\d(?:[.,](\d+))?E\+\d+$/i;
-/** Matches `10.0` and `10,00`. */
-const zeroDecimalsPattern = /^(\d+)[.,]0+$/;
 
-/** Whether the text is certainly a code that a spreadsheet has corrupted by reading it as a number. */
-export function isCorruptedCode(text: string): boolean {
-  return scientificPattern.test(text) || zeroDecimalsPattern.test(text);
-}
+/** Whether the text is certainly a code that a spreadsheet has turned into a number, such as `4E+12` or `10,00`. */
+export const isCorruptedCode = (text: string): boolean =>
+  scientificPattern.test(text) || /^\d+[.,]0+$/.test(text);
 
 /** Spreadsheets keep this many significant digits. */
 const significantDigits = 15;
@@ -55,13 +52,13 @@ export function mayBeConvertedFrom(text: string, original: string): boolean {
   if (scientificNotationCodes(text).includes(withoutLeadingZeros.toUpperCase())) return true;
   // `123456` becomes `1.23E+05`.
   const asNumber = /^\d+(?:E\d+)?$/i.test(original) ? Number(original) : Number.NaN;
-  if (!Number.isFinite(asNumber) || !scientificPattern.test(text)) return false;
-  const [, decimals = ""] = scientificPattern.exec(text) ?? [];
+  const [isScientific, decimals = ""] = scientificPattern.exec(text) ?? [];
+  if (!isScientific || !Number.isFinite(asNumber)) return false;
   return Number(text.replace(",", ".")) === Number(asNumber.toExponential(decimals.length));
 }
 
 /** Matches a month's name or its abbreviation, in several languages. */
-const monthNamePattern =
+export const monthNamePattern =
   "(?:jan|ene|gen|feb|f[eé]v|mar|mär|mrz|mrt|apr|avr|abr|ma[iyg]|mei|maj|jun|juin|giu|jul|juil|lug|aug|ago|ao[uû]|sep|set|okt|oct|ott|out|nov|dec|dez|déc|dic|des)\\p{L}{0,7}\\.?";
 /** Matches `12. Okt`, `Oct-12` and `12-Oct-2024`, but also a month's name alone. */
 const dateWithMonthPattern = new RegExp(

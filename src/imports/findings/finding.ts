@@ -10,7 +10,6 @@
  */
 import { type FindingCode, findingCodes } from "./finding-codes.ts";
 import { importLimits } from "./limits.ts";
-import { quoteCellText, quoteList } from "./quote-cell-text.ts";
 
 /** A change to the request that resolves a finding, such as adding `column=sku=Code`. */
 export interface Remedy {
@@ -80,6 +79,10 @@ export interface Choice {
   readonly units?: number;
 }
 
+export type ChoiceLabels<Value extends string = string> = Readonly<
+  Record<Value, string | Omit<Choice, "answer">>
+>;
+
 interface Details {
   /** The line number, from 1 as in editors and spreadsheets. Absent if the finding concerns the whole file. */
   readonly line?: number | undefined;
@@ -93,7 +96,7 @@ export class Finding {
   readonly words: Phrase;
   readonly details: Details;
 
-  constructor(code: FindingCode, words: Phrase, details: Details) {
+  constructor(code: FindingCode, words: Phrase, details: Details = {}) {
     this.code = code;
     this.words = words;
     this.details = details;
@@ -107,11 +110,19 @@ export class Finding {
     return this.with({ line });
   }
 
+  /** Turns the finding into the question `id`. `labels` describes each possible answer to a person. */
+  asking(id: string, labels: ChoiceLabels): Finding {
+    const choices = Object.entries(labels).map(([value, label]) => ({
+      answer: `${id}=${value}`,
+      ...(typeof label === "string" ? { label } : label),
+    }));
+    return choices.length > 0 ? this.with({ choices }) : this;
+  }
+
   /** Attaches the headings from which the user may choose a column: the first 200 that have 1 to 100 characters. */
   withHeadingsToChoose(headings: readonly string[]): Finding {
-    return this.with({
-      headings: headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200),
-    });
+    const usable = headings.filter(({ length }) => length > 0 && length <= 100);
+    return this.with({ headings: usable.slice(0, 200) });
   }
 }
 
@@ -125,6 +136,19 @@ type CamelCase<Code> = Code extends `${infer First}-${infer Rest}`
 export const finding = Object.fromEntries(
   (Object.keys(findingCodes) as FindingCode[]).map((code): [string, FindingTag] => [
     code.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
-    (literals, ...parts) => new Finding(code, phrase(literals, ...parts), {}),
+    (literals, ...parts) => new Finding(code, phrase(literals, ...parts)),
   ]),
 ) as { readonly [Code in FindingCode as CamelCase<Code>]: FindingTag };
+
+/** Quotes a text, shortened to at most 60 characters. */
+export const quoteCellText = (text: string): string =>
+  JSON.stringify(text.length > 60 ? `${text.slice(0, 59)}…` : text);
+
+/** The maximum number of texts that a message lists. */
+const listedTextsMax = 100;
+
+/** Quotes the first 100 characters of each non-empty text, and joins the results with commas. */
+export function quoteList(texts: readonly string[]): string {
+  const shown = texts.filter((text) => text !== "").map((one) => JSON.stringify(one.slice(0, 100)));
+  return shown.slice(0, listedTextsMax).join(", ") + (shown.length > listedTextsMax ? ", …" : "");
+}

@@ -12,21 +12,15 @@ export interface Job {
   readonly answers: Answers;
 }
 
-export function baseKindOf({ kind }: Job): JobKind {
-  return kind === "edit-and-set-stock" ? "count" : kind;
-}
-
+export const baseKindOf = ({ kind }: Job): JobKind => (kind === "edit-and-set-stock" ? "count" : kind);
 export const addsToStock = (job: Job): boolean => baseKindOf(job) === "receive";
 export const replacesStock = (job: Job): boolean => baseKindOf(job) === "count";
 /** Whether the import leaves names, prices and all other fields alone. */
-export const changesOnlyStock = (job: Job): boolean => addsToStock(job) || job.kind === "count";
-export const isReceiveOrCount = ({ kind }: Job): boolean => kind === "receive" || kind === "count";
+export const changesOnlyStock = ({ kind }: Job): boolean => kind === "receive" || kind === "count";
 
 /** Returns the questions that are still open: none of their choices is among the job's answers. */
 export function unanswered({ answers }: Job, questions: readonly (Finding | undefined)[]): Finding[] {
   const given = Array.from(answers, (pair) => pair.join("="));
-  return questions.flatMap((question) => {
-    const isAnswered = question?.details.choices?.some(({ answer }) => given.includes(answer));
-    return !question || isAnswered ? [] : question;
-  });
+  const isAnswered = ({ details }: Finding) => details.choices?.some(({ answer }) => given.includes(answer));
+  return questions.flatMap((question) => (!question || isAnswered(question) ? [] : question));
 }

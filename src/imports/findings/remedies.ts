@@ -27,12 +27,10 @@ const flagRemedy = (parameter: string, value: string, label: string): Phrase =>
 const flagOf = (parameter: string): string => `--${parameter.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
 const jobLabels = { edit: "Edit items", receive: "Receive a delivery", count: "Count the stock" } as const;
-export const jobRemedy = (job: keyof typeof jobLabels): Phrase =>
-  remedy(`\`bazaar ${job === "edit" ? "import" : job}\``, {
-    parameter: "job",
-    value: job,
-    label: jobLabels[job],
-  });
+export function jobRemedy(job: keyof typeof jobLabels): Phrase {
+  const command = `\`bazaar ${job === "edit" ? "import" : job}\``;
+  return remedy(command, { parameter: "job", value: job, label: jobLabels[job] });
+}
 
 export const newItemsRemedy = flagRemedy("similar", "new", "They are new");
 
@@ -84,10 +82,8 @@ export const skipUnknown = remedy("--skip-unknown", {
 /** Offers to repeat the import without this parameter. */
 export const without = (parameter: "sheet" | "location" | "setStock"): Phrase => {
   const what = parameter === "setStock" ? "replacing the stock" : `the chosen ${parameter}`;
-  return {
-    ...byInterface(flagOf(parameter), what),
-    remedies: [{ parameter, label: `Import without ${what}` }],
-  };
+  const remedies = [{ parameter, label: `Import without ${what}` }];
+  return { ...byInterface(flagOf(parameter), what), remedies };
 };
 
 export const saveAsCsvAdvice = "In the spreadsheet, choose Save as, then CSV UTF-8.";

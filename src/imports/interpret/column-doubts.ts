@@ -5,14 +5,14 @@
 
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { exceedsNameLength, foldName } from "../../market/values/names.ts";
-import { cellText } from "../cells/cell-text.ts";
+import { cellText, saysNoPattern, saysYesPattern } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
-import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { addsToStock, changesOnlyStock, replacesStock } from "../findings/job.ts";
 import { importLimits } from "../findings/limits.ts";
 import { headingKey } from "../map/heading-key.ts";
 import { confirmDoubts, type Doubt, isSettled, rivalDoubts } from "../map/mapping.ts";
 import { dataRecords } from "../read/data-records.ts";
+import type { ColumnField } from "./columns/item-fields.ts";
 import {
   inferQuantityMeaning,
   onHandAtExportHeading,
@@ -31,10 +31,14 @@ import {
   saysDelivered,
   saysPacks,
 } from "./columns/stock-headings.ts";
-import type { ColumnField } from "./columns/user-column-mapping.ts";
 import { unclearNumberColumns } from "./header-problem.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
-import { type ItemTable, isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
+import {
+  type ItemFileOptions,
+  type ItemTable,
+  isExport,
+  quantityColumnIndexes,
+  type TableHeader,
+} from "./table-header.ts";
 
 export type ItemDoubt = Doubt<ColumnField>;
 type Cells = readonly string[];
@@ -55,56 +59,45 @@ function unmappedIndexes(header: TableHeader): number[] {
   return [...headings.keys()].filter((i) => !read.has(i) && headings[i] !== onHandAtExportHeading);
 }
 
+/** The columns of an export are known, also those that are not read. */
+const unknownIndexes = (header: TableHeader): number[] => (isExport(header) ? [] : unmappedIndexes(header));
+
 const isKnownHeading = (heading: string, { vocabulary }: TableHeader): boolean =>
   [vocabulary.meaningOf, isPriceHeading, isNumberingHeading, isCodeHeading].some((test) => test(heading));
 
 /** The filled columns of unknown meaning, such as `Flavour`. Two rows `Tea` that differ there are different items. */
 export function optionDoubts(header: TableHeader): ItemDoubt[] {
   const { headings, restrictions } = header;
-  return (isExport(header) ? [] : unmappedIndexes(header))
+  return unknownIndexes(header)
     .filter((i) => !isKnownHeading(headings[i] ?? "", header) && !isLineAmountHeading(headings[i] ?? ""))
     .filter((i) => !restrictions.some(({ columnIndex }) => columnIndex === i))
-    .map((index) => ({
-      index,
-      field: "options",
-      reason: "variants",
-      when: [(cells) => Boolean(cells[index])],
-    }));
+    .map((index) => ({ index, field: "options", reason: "variants", when: [(cells) => !!cells[index]] }));
 }
 
 export async function findColumnDoubts(table: ItemTable, options: ItemFileOptions): Promise<ItemDoubt[]> {
   const { header } = table;
   const { mapping } = header;
   const { job, currency } = options;
-  const unmapped = unmappedIndexes(header);
-  // The columns of an export are known, also those that are not read.
-  const unknown = isExport(header) ? [] : unmapped;
   const isStockJob = job.kind !== "edit";
   const possible = [
     ...rivalDoubts(mapping).filter(({ field }) => field !== "quantity" || !isStockJob),
     ...priceDoubts(header),
-    ...(changesOnlyStock(job) ? unitDoubts(header, unknown) : []),
-    ...(isStockJob && !job.answers.has("quantity") ? quantityDoubts(header, unmapped, options) : []),
+    ...(changesOnlyStock(job) ? unitDoubts(header) : []),
+    ...(isStockJob && !job.answers.has("quantity") ? quantityDoubts(header, options) : []),
     ...unclearNumberColumns(header, currency).map((one): ItemDoubt => ({ ...one, reason: "heading" })),
-    ...(isExport(header) ? [] : [...cellDoubts(header), ...locationDoubts(header, unknown, options)]),
+    ...(isExport(header) ? [] : [...cellDoubts(header), ...locationDoubts(header, options)]),
   ];
-  return [...(await confirmDoubts(table, mapping, possible)), ...(await skuDoubts(table, unknown, options))];
+  return [...(await confirmDoubts(table, mapping, possible)), ...(await skuDoubts(table, options))];
 }
 
 /** A filled `Sale price` may hold discounts, so it must not win merely because `Regular price` is empty. */
 const priceDoubts = ({ mapping, headings }: TableHeader): ItemDoubt[] =>
-  mapping.rivals.flatMap(({ field, index, first }) =>
-    field === "price" && headingKey(headings[first] ?? "") === "saleprice"
-      ? { index, field, reason: "rival" }
-      : [],
-  );
+  mapping.rivals
+    .filter(({ field, first }) => field === "price" && headingKey(headings[first] ?? "") === "saleprice")
+    .map(({ field, index }) => ({ index, field, reason: "rival" }));
 
 /** In a delivery or a count: each further column that may have the units, if its numbers differ from those read. */
-function quantityDoubts(
-  header: TableHeader,
-  unmapped: readonly number[],
-  { job }: ItemFileOptions,
-): ItemDoubt[] {
+function quantityDoubts(header: TableHeader, { job }: ItemFileOptions): ItemDoubt[] {
   const { headings, columns, perLocationColumns, vocabulary } = header;
   const readIndexes = quantityColumnIndexes(header);
   const [first = -1] = readIndexes;
@@ -117,7 +110,7 @@ function quantityDoubts(
     inferQuantityMeaning(headings[i] ?? "", headings) === "available";
   // Staff who have renamed an export's `quantity` to `on hand` have typed their count there.
   const mayBeUncounted = job.kind === "count" && /^quantity/.test(headingKey(headings[first] ?? ""));
-  const doubts = unmapped.flatMap((index): ItemDoubt | [] => {
+  const doubts = unmappedIndexes(header).flatMap((index): ItemDoubt | [] => {
     const heading = headings[index] ?? "";
     const meaning = vocabulary.meaningOf(heading);
     const differs = (cells: Cells): boolean =>
@@ -141,19 +134,14 @@ function quantityDoubts(
     return { index, field: "quantity", reason: "numbers", when: [isInteger, differs], unless: isFraction };
   });
   // Beside `quantity @ north`, only a plain `quantity` is certain to be the stock at `default`.
-  const index = columns.get("quantity");
-  if (
-    index !== undefined &&
-    perLocationColumns.length > 0 &&
-    headingKey(headings[index] ?? "") !== "quantity"
-  )
-    doubts.push({ index, field: "quantity", reason: "rival" });
-  return doubts;
+  const index = (perLocationColumns.length > 0 ? columns.get("quantity") : undefined) ?? -1;
+  const isCertain = index < 0 || headingKey(headings[index] ?? "") === "quantity";
+  return isCertain ? doubts : [...doubts, { index, field: "quantity", reason: "rival" }];
 }
 
 /** Any word may be a unit under a heading such as `Pack`, or under a blank one. Elsewhere only one such as `Carton` is. */
-const unitDoubts = (header: TableHeader, unknown: readonly number[]): ItemDoubt[] =>
-  unknown.flatMap((index): ItemDoubt | [] => {
+const unitDoubts = (header: TableHeader): ItemDoubt[] =>
+  unknownIndexes(header).flatMap((index): ItemDoubt | [] => {
     const heading = header.headings[index] ?? "";
     const takesAnyWord = heading === "" ? header.isKnown : isPackagingHeading(heading);
     const isUnit = (text: string): boolean =>
@@ -177,29 +165,23 @@ function cellDoubts({ columns, headings }: TableHeader): ItemDoubt[] {
 }
 
 /** In a market without locations, the column `Location` may name its first ones, or shelves. */
-export function firstLocationsDoubt(
-  { columns, shop }: TableHeader,
-  { hasLocations }: ItemFileOptions,
-): ItemDoubt[] {
+export function firstLocationsDoubt({ columns, shop }: TableHeader, options: ItemFileOptions): ItemDoubt[] {
   const index = columns.get("location");
-  if (index === undefined || hasLocations || shop?.format.columns.location) return [];
+  if (index === undefined || options.hasLocations || shop?.format.columns.location) return [];
   const namesPlace = (cells: Cells): boolean =>
     !["", defaultLocation].includes(foldName(textAt(cells, index)));
   return [{ index, field: "location", reason: "locations", when: [namesPlace] }];
 }
 
 /** Without a column of locations, the units of several locations would be put at one. */
-function locationDoubts(
-  header: TableHeader,
-  unknown: readonly number[],
-  options: ItemFileOptions,
-): ItemDoubt[] {
+function locationDoubts(header: TableHeader, options: ItemFileOptions): ItemDoubt[] {
   const { columns, mapping, headings } = header;
   if (columns.has("location")) return firstLocationsDoubt(header, options);
   const { job, hasLocations, location, locationNames = [] } = options;
   if (!hasLocations && !replacesStock(job)) return [];
   const names = new Set(locationNames.filter((name) => name !== defaultLocation).map(foldName));
-  return [...unknown, ...(mapping.byField.get("bin") ?? [])].map((index) => {
+  const isPlaceOpen = hasLocations === true && location === undefined;
+  return [...unknownIndexes(header), ...(mapping.byField.get("bin") ?? [])].map((index) => {
     const isSite = isSiteHeading(headings[index] ?? "") && job.kind !== "edit";
     let firstSite: string | undefined;
     const namesLocation = (cells: Cells): boolean => {
@@ -207,25 +189,18 @@ function locationDoubts(
       if (cell === "" || cell === foldName(location ?? "")) return false;
       firstSite ??= cell;
       // A single site is harmless if it is certain where the units go.
-      return (
-        names.has(cell) ||
-        (isSite && (cell !== firstSite || (hasLocations === true && location === undefined)))
-      );
+      return names.has(cell) || (isSite && (cell !== firstSite || isPlaceOpen));
     };
     return { index, field: "location", reason: "locations", when: [namesLocation] };
   });
 }
 
 /** Finds the columns that have one of the market's skus in a row whose own sku is missing or unknown. */
-async function skuDoubts(
-  table: ItemTable,
-  unknown: readonly number[],
-  { job, itemsWithSkus }: ItemFileOptions,
-): Promise<ItemDoubt[]> {
+async function skuDoubts(table: ItemTable, { job, itemsWithSkus }: ItemFileOptions): Promise<ItemDoubt[]> {
   const { header } = table;
   // An edit would add an item whose name is the sku of another.
   const texts = job.kind === "edit" && !isExport(header) ? (["name", "description"] as const) : [];
-  const searched = [...unknown, ...texts.flatMap((field) => header.columns.get(field) ?? [])]
+  const searched = [...unknownIndexes(header), ...texts.flatMap((field) => header.columns.get(field) ?? [])]
     .filter((index) => !isSettled(header.mapping.named, { index, field: "sku" }))
     .slice(0, searchedColumnsMax);
   if (itemsWithSkus === undefined || searched.length === 0 || job.answers.get("skus") === "none") return [];

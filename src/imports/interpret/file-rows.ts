@@ -7,16 +7,15 @@ import type { DecimalMark } from "../cells/numbers.ts";
 import type { TableRecord } from "../cells/table-records.ts";
 import { totalNamePattern } from "../cells/total-words.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import { addsToStock, isReceiveOrCount } from "../findings/job.ts";
-import type { WarningCollector } from "../findings/warning-collector.ts";
+import type { WarningCollector } from "../findings/finding-list.ts";
+import { addsToStock, changesOnlyStock } from "../findings/job.ts";
 import { recordProblem } from "../read/data-records.ts";
 import { type ItemFileRow, rowQuantities } from "./columns/item-row.ts";
 import { type RowFormat, readItemRow } from "./columns/read-item-row.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
+import { itemRecords } from "./number-columns.ts";
 import type { RowConverter } from "./row-converter.ts";
-import { itemRecords } from "./sheet-numbers.ts";
 import { createStockDetailsReader, createTotalsCheck } from "./stock-rows.ts";
-import { type ItemTable, isOwnExport } from "./table-header.ts";
+import { type ItemFileOptions, type ItemTable, isOwnExport } from "./table-header.ts";
 
 /** A warning says why a row is skipped. */
 export type FileRow = ItemFileRow | { readonly line: number; readonly isSkipped: true } | Finding;
@@ -36,7 +35,7 @@ export async function* readRows(
     roundsPrices: header.shop?.format.roundsPrices === true,
   };
   const checkTotal =
-    isReceiveOrCount(job) && !header.shop ? createTotalsCheck(header, addsToStock(job)) : undefined;
+    changesOnlyStock(job) && !header.shop ? createTotalsCheck(header, addsToStock(job)) : undefined;
   const readDetails =
     job.kind === "edit" || isOwnExport(header)
       ? undefined
@@ -70,7 +69,7 @@ export async function* readRows(
     sums.quantity += quantity ?? 0;
     const productIdCell = cells[header.productIdIndex ?? -1];
     const id = productIdCell && !exceedsNameLength(productIdCell) && { productIdCell };
-    return Object.assign(row, unreadableCell && { unreadableCell }, id || {}, readDetails?.(cells));
+    return Object.assign(row, unreadableCell && { unreadableCell }, id || {}, readDetails?.(cells, row));
   }
 
   for await (const record of itemRecords(table)) {

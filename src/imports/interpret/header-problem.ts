@@ -8,11 +8,10 @@ import { requestLimits } from "../../market/values/request-limits.ts";
 import { mayMeanCurrency } from "../cells/currency-signs.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { jobRemedy, without } from "../findings/remedies.ts";
-import { headingRemarks } from "./columns/heading-meaning.ts";
-import { type ItemField, numberFields } from "./columns/item-fields.ts";
+import { remarkPattern } from "../map/heading-key.ts";
+import { columnRemedy, findFieldByName, type ItemField, numberFields } from "./columns/item-fields.ts";
 import { saysCounted } from "./columns/stock-headings.ts";
-import { columnRemedy } from "./columns/user-column-mapping.ts";
-import { isOwnExport, type TableHeader } from "./table-header.ts";
+import { type ItemFileOptions, isOwnExport, type TableHeader } from "./table-header.ts";
 
 /** Currency codes that are also words, as in "price per cup". They mean a currency only if written in capitals. */
 const ordinaryWordPattern = /^(?:ALL|CUP|GEL|KGS|MOP|PEN|STD|TOP)$/;
@@ -30,18 +29,20 @@ export function unclearNumberColumns({ columns, headings, shop }: TableHeader, c
     const index = columns.get(field) ?? -1;
     const heading = headings[index] ?? "";
     const isStandard = shop?.format.columns[field]?.some((one) => shop.columnIndexOf(one) === index);
-    const hasRemark = headingRemarks(heading, field).some(
-      (remark) => !isHarmlessRemark(remark, isPrice(field) ? currency : undefined),
+    // A remark that is part of the field's name, as in `Price (in cents)`, is known.
+    const remarks =
+      findFieldByName(heading) === field ? [] : heading.normalize("NFKC").matchAll(remarkPattern);
+    const hasRemark = [...remarks].some(
+      ([, text = ""]) => !isHarmlessRemark(text, isPrice(field) && currency),
     );
     return namesWrongCurrency(heading, field, currency) || (hasRemark && !isStandard) ? { field, index } : [];
   });
 }
 
-/** Returns the first problem that remains when the columns are settled. `location` is the request's parameter. */
+/** Returns the first problem that remains when the columns are settled. */
 export function headerProblem(
   header: TableHeader,
-  currency: string,
-  location: string | undefined,
+  { currency, location }: ItemFileOptions,
 ): Finding | undefined {
   const { columns, headings, perLocationColumns } = header;
   const headingOf = (field: ItemField): string => headings[columns.get(field) ?? -1] ?? "";
@@ -81,11 +82,11 @@ const harmlessRemarkWords = new Set(
  * Whether a bracketed remark certainly does not change the meaning of the column's numbers, as in `(incl. 19% VAT)`.
  * Percentages are ignored. `currency` is given only for a price column, whose remark may name that currency.
  */
-function isHarmlessRemark(remark: string, currency: string | undefined): boolean {
+function isHarmlessRemark(remark: string, currency: string | false): boolean {
   const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
   return words.every(
     (word) =>
       harmlessRemarkWords.has(word.toLowerCase()) ||
-      (currency !== undefined && (mayMeanCurrency(word, currency) || word.toUpperCase() === currency)),
+      (currency !== false && (mayMeanCurrency(word, currency) || word.toUpperCase() === currency)),
   );
 }

@@ -7,9 +7,9 @@ import { readPairs, writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
 import { formatExportedCell } from "./columns/exported-item.ts";
 import type { FileRow } from "./file-rows.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
-import { openItemFile } from "./open-item-file.ts";
+import { openItemFile } from "./item-file.ts";
 import { collectRows, countTurns, testJob } from "./read-file.test-support.ts";
+import type { ItemFileOptions } from "./table-header.ts";
 
 const dollarOptions = { currency: "USD", decimals: 2, job: testJob() } as const;
 
@@ -35,8 +35,18 @@ const withoutLines = (rows: readonly FileRow[]): readonly object[] =>
 
 const plainCsv = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expectedRows = [
-  { name: "Käse", sku: "A-1", priceMinor: 1_799, quantityAtDefault: 120 },
-  { name: "Crème, brûlée", sku: "A-2", priceMinor: 123_450, quantityAtDefault: 1_500 },
+  {
+    name: "Käse",
+    sku: "A-1",
+    priceMinor: 1_799,
+    stocks: [{ location: "default", quantity: 120, lacksLocation: true }],
+  },
+  {
+    name: "Crème, brûlée",
+    sku: "A-2",
+    priceMinor: 123_450,
+    stocks: [{ location: "default", quantity: 1_500, lacksLocation: true }],
+  },
 ];
 const utf16 = (text: string): Buffer => Buffer.from(text, "utf16le");
 
@@ -278,8 +288,9 @@ test("the rows of one item at several locations are merged", async () => {
   assert.deepEqual(
     withoutLines(await readFileRows(`${file}a,,Default,4\nA,1,south,0\n`, { hasLocations: true }))[0],
     {
-      ...{ name: "A", priceMinor: 100, quantityAtDefault: 4, isDefaultLocationNamed: true },
-      stocksElsewhere: [
+      ...{ name: "A", priceMinor: 100 },
+      stocks: [
+        { location: "default", quantity: 4 },
         { location: "north", quantity: 2 },
         { location: "south", quantity: 0 },
       ],
@@ -287,7 +298,7 @@ test("the rows of one item at several locations are merged", async () => {
   );
   const located = await readFileRows(file, { hasLocations: true, location: "east" });
   assert.deepEqual(
-    located.map((row) => "stocksElsewhere" in row && row.stocksElsewhere),
+    located.map((row) => "stocks" in row && row.stocks),
     [[{ location: "north", quantity: 2 }], [{ location: "east", quantity: 3 }]],
   );
 });

@@ -1,21 +1,26 @@
 /**
- * Builds valid item names from an imported file. A market requires names that are short, unique and on one line. Shop
+ * Builds valid item names and skus from an imported file. A market requires names that are short, unique and on one line. Shop
  * platforms do not. So a second item called `Mug` gets a *code*, which is its sku or id, and becomes `Mug (mug-2)`.
  * A *suffix* is any text appended to a name, such as the code in ` (mug-2)` or a variant's option in ` - Large`.
  */
-import { cleanName } from "../../market/values/names.ts";
+import { cleanName, foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { removeInvisibleCharacters, shortenText, toSingleLine } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
-import type { Pair } from "../cells/pair-list.ts";
-import type { AddRowWarning } from "../findings/warning-collector.ts";
+import { type Pair, writePairs } from "../cells/pair-list.ts";
+import { finding } from "../findings/finding.ts";
+import type { AddRowWarning } from "../findings/finding-list.ts";
 import type { FieldTexts } from "./columns/item-fields.ts";
-import { optionsLabel, variantName } from "./columns/item-row.ts";
+import {
+  type ItemAndProductNames,
+  optionsLabel,
+  type PossibleNames,
+  variantName,
+} from "./columns/item-row.ts";
 import { shortenWithWarning } from "./columns/read-item-row.ts";
-import type { PossibleNames } from "./columns/row-identity.ts";
 import type { ShopItem } from "./shops/shop-format.ts";
 
-const { nameCodePoints, optionsPerItem } = requestLimits;
+const { nameCodePoints, optionsPerItem, skuCodePoints } = requestLimits;
 
 /** Only this many characters at the start of a long cell are processed to produce an item's name or description. */
 export const scannedCharactersMax = 8_000;
@@ -31,7 +36,7 @@ export const cleanCellText = (text: string): string =>
   cleanName(removeInvisibleCharacters(toSingleLine(text.slice(0, scannedCharactersMax))));
 
 /** Joins a name and its suffix. If that is too long, the name is shortened, because the suffix makes it unique. */
-export function appendNameSuffix(name: string, suffix: string, warn = discardWarning): string {
+function appendNameSuffix(name: string, suffix: string, warn = discardWarning): string {
   if (shortenWithWarning(name + suffix, "name", warn) === name + suffix) return name + suffix;
   const keptSuffix = shortenText(suffix, suffixCodePointsMax);
   return shortenText(name, nameCodePoints - [...keptSuffix].length) + keptSuffix;
@@ -41,8 +46,15 @@ export const appendCodeToName = (name: string, code: string, warn = discardWarni
   appendNameSuffix(name, ` (${cleanCellText(code)})`, warn);
 
 /** The text after the product's name in a variant's name, such as ` - Large`. A shop may have its own label. */
-export const variantSuffix = (shopLabel: string | undefined, options: readonly Pair[]): string =>
+const variantSuffix = (shopLabel: string | undefined, options: readonly Pair[]): string =>
   variantName("", cleanCellText(shopLabel ?? optionsLabel(options)));
+
+/** Reduces a row's options to the number and the length that a market accepts. */
+export const fitOptions = (
+  options: readonly Pair[],
+  fit = (text: string) => shortenText(cleanCellText(text)),
+): Pair[] =>
+  options.slice(0, optionsPerItem).map(({ name, value }) => ({ name: fit(name), value: fit(value) }));
 
 /** The name that the market would store for a cell. */
 export const toStoredName = (text: string): string =>
@@ -53,10 +65,7 @@ export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells:
   const rowName = toStoredName(cells.name ?? "");
   if (variant === undefined)
     return { plainNames: { name: rowName }, namesWithId: { name: appendCodeToName(rowName, code) } };
-  const options = variant.options
-    .slice(0, optionsPerItem)
-    .map(({ name, value }) => ({ name, value: shortenText(cleanCellText(value)) }));
-  const optionsSuffix = variantSuffix(variant.label, options);
+  const optionsSuffix = variantSuffix(variant.label, fitOptions(variant.options));
   const productName = toStoredName(variant.product);
   const productWithId = appendCodeToName(productName, variant.productId);
   // A market refuses a name that has only digits, so such a product gets its id even in `plainNames`.
@@ -67,5 +76,62 @@ export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells:
       name: rowName ? appendCodeToName(rowName, code) : appendNameSuffix(productWithId, optionsSuffix),
       product: productWithId,
     },
+  };
+}
+
+/** The first `owner` that asks for a name keeps it. Each later one gets its `code` appended, unless that is empty. */
+function uniqueNames() {
+  const ownerByName = new Map<string, string>();
+  return (name: string, owner: string, code: string, warn = discardWarning): string => {
+    const [key, isDigits] = [foldName(name), /^\d+$/.test(name)];
+    if (!ownerByName.has(key)) ownerByName.set(key, owner);
+    if (code === "" || (ownerByName.get(key) === owner && !isDigits)) return name;
+    const reason = isDigits ? "has only digits" : "is also used by an earlier row";
+    warn(finding.adjustedValue`The name ${reason}, so a code is added to it.`);
+    return appendCodeToName(name, code, warn);
+  };
+}
+
+/**
+ * Returns a function that writes an item's name, sku, product, options and pool into `cells`. Its result has the names
+ * to use if the market has another item of that name. A file that `listsOnlyStock` changes no product or options.
+ */
+export function uniqueNameWriter(listsOnlyStock: boolean) {
+  const [productName, itemName] = [uniqueNames(), uniqueNames()];
+  const ownerBySku = new Map<string, string>();
+  return (cells: FieldTexts, item: ShopItem, warn: AddRowWarning): ItemAndProductNames | undefined => {
+    const [{ variant, pool }, { sku = "" }] = [item, cells];
+    const fit = (text: string, what: string): string => shortenWithWarning(cleanCellText(text), what, warn);
+    // Two skus are two items, even if their product and options are the same.
+    const owner = variant ? `${item.id} ${sku}` : item.id || sku;
+    const isTaken = (ownerBySku.get(sku) ?? owner) !== owner;
+    if (isTaken || [...sku.slice(0, 4 * skuCodePoints)].length > skuCodePoints) {
+      const reason = isTaken ? "also used by an earlier row" : "too long";
+      warn(finding.adjustedValue`The sku is ${reason}, so this item gets no sku.`);
+      cells.sku = "";
+    } else if (sku !== "") ownerBySku.set(sku, owner);
+    let name = fit(cells.name ?? "", "name");
+    let fallback: ItemAndProductNames | undefined;
+    if (variant !== undefined) {
+      const [{ productId }, plainProduct] = [variant, fit(variant.product, "name")];
+      const product = productName(plainProduct, productId, productId, warn);
+      if (variant.options.length > optionsPerItem)
+        warn(finding.adjustedValue`Only the first ${optionsPerItem} options are kept.`);
+      const options = fitOptions(variant.options, (text) => fit(text, "option"));
+      if (!listsOnlyStock) Object.assign(cells, { product, options: writePairs(options) });
+      const suffix = variantSuffix(variant.label, options);
+      // A product without an id has its name as `productId`, and `Mug (Mug)` would be of no use.
+      if (name === "" && productId !== variant.product) {
+        const withId = appendCodeToName(plainProduct, productId);
+        fallback = { name: appendNameSuffix(withId, suffix), ...(!listsOnlyStock && { product: withId }) };
+      }
+      name ||= appendNameSuffix(product, suffix, warn);
+    }
+    // The pool's own row asks with the same id, so both rows get the same name.
+    const poolName = pool && itemName(shortenText(cleanCellText(pool.name)), pool.id, pool.codeIfNameTaken);
+    if (poolName !== undefined) cells.uses = writePairs([{ name: poolName, value: "1" }]);
+    const code = cells.sku || (item.codeIfNameTaken ?? item.id);
+    cells.name = name && itemName(name, owner, code, warn);
+    return fallback ?? (name && code ? { name: appendCodeToName(name, code) } : undefined);
   };
 }

@@ -3,8 +3,14 @@
 import { changesOnlyStock, type Job } from "../findings/job.ts";
 import { headingKey, normalizeHeading } from "../map/heading-key.ts";
 import type { Meaning, Vocabulary } from "../map/mapping.ts";
-import { createHeadingRecognizer } from "./columns/heading-meaning.ts";
-import { canonicalHeading, type ItemField } from "./columns/item-fields.ts";
+import {
+  type ColumnField,
+  canonicalHeading,
+  createHeadingRecognizer,
+  type ItemField,
+  itemColumnFields,
+  stockFields,
+} from "./columns/item-fields.ts";
 import {
   isBinHeading,
   isItemCodeHeading,
@@ -14,7 +20,6 @@ import {
   saysDelivered,
 } from "./columns/stock-headings.ts";
 import { parseLocationHeading } from "./columns/store-columns.ts";
-import { type ColumnField, itemColumnFields, stockFields } from "./columns/user-column-mapping.ts";
 import { isOptionHeading } from "./shops/option-columns.ts";
 
 /** A field's own name beats its other headings. But no heading is preferred for a price or a quantity. */

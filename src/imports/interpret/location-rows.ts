@@ -1,25 +1,20 @@
 /** Merges the rows of a file that has one row for each item and location. An item's rows need not be adjacent. */
 
+import { defaultLocation } from "../../market/items/item-stock.ts";
 import { foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { Finding, finding, phrase } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
-import { type ItemFileRow, rowQuantities } from "./columns/item-row.ts";
+import { defaultFirst, type ItemFileRow, rowQuantities } from "./columns/item-row.ts";
 import type { FileRow } from "./file-rows.ts";
 
 const { itemsMax, locationsMax } = requestLimits;
 /** Bounds the cost of merging. */
 const notCarryingMax = 2_000;
-const lists = [
-  "stocksElsewhere",
-  "unitsDeductedByShop",
-  "onHandAtExport",
-  "locationsNotCarryingItem",
-] as const;
 /** Any other field must be equal in the rows of one item that have it. */
 const mayDiffer: ReadonlySet<string> = new Set([
-  ...[...lists, "name", "quantityAtDefault", "line", "unreadableCell", "bin", "binLocation", "labels"],
-  ...["unitOfMeasure", "optionColumnsIdentity", "optionsOfNamelessRow", "possibleFormerName"],
+  ...["stocks", "locationsNotCarryingItem", "name", "line", "unreadableCell", "bin", "binLocation"],
+  ...["labels", "unitOfMeasure", "optionColumnsIdentity", "optionsOfNamelessRow", "possibleFormerName"],
 ]);
 /** What a finding calls a field, if not by its name. */
 const fieldWords: Readonly<Record<string, string>> = {
@@ -80,10 +75,11 @@ function mergeRows(first: ItemFileRow, row: ItemFileRow): ItemFileRow | Finding 
     );
   }
   const merged = { ...row, ...first };
-  for (const list of lists)
-    if (first[list] && row[list]) Object.assign(merged, { [list]: [...first[list], ...row[list]] });
+  if (first.stocks && row.stocks) merged.stocks = [...first.stocks, ...row.stocks].sort(defaultFirst);
+  if (first.locationsNotCarryingItem && row.locationsNotCarryingItem)
+    merged.locationsNotCarryingItem = [...first.locationsNotCarryingItem, ...row.locationsNotCarryingItem];
   // The limit includes `default`, which every market has.
-  if ((merged.stocksElsewhere?.length ?? 0) >= locationsMax)
+  if (rowQuantities(merged).filter(({ location }) => location !== defaultLocation).length >= locationsMax)
     return conflict("has as many locations as a market can have");
   const isTooWide = (merged.locationsNotCarryingItem?.length ?? 0) > notCarryingMax;
   return isTooWide ? conflict(`is not stocked at ${notCarryingMax} locations`) : merged;

@@ -9,7 +9,8 @@ import {
   isLineAmountHeading,
   isPriceHeading,
   isUnitPriceHeading,
-  namesDocument,
+  namesCount,
+  namesDelivery,
   saysCounted,
   saysDelivered,
   saysStock,
@@ -51,7 +52,7 @@ export function otherJobQuestion(
   currency: string,
   changesPrices: boolean,
 ) {
-  const { headings, mapping } = header;
+  const { headings, mapping, titles: above } = header;
   const rivals = mapping.rivals.filter(({ field }) => field === "quantity").map(({ index }) => index);
   const quantities =
     job === "edit" ? headings : [...quantityColumnIndexes(header), ...rivals].map((i) => headings[i] ?? "");
@@ -66,22 +67,14 @@ export function otherJobQuestion(
     edit: job === "count" && !isOwnExport(header) ? headings.find((one) => one === "as exported") : undefined,
   };
   // A heading such as `Count date` also says what kind of file it is.
-  const titles = [
-    ...header.titles,
-    sheet?.name ?? "",
-    ...(job === "edit" && isExport(header) ? [] : headings),
-  ];
-  const byTitle: JobHints = {
-    receive: titles.find(namesDocument.receive),
-    count: titles.find(namesDocument.count),
-  };
+  const titles = [...above, sheet?.name ?? "", ...(job === "edit" && isExport(header) ? [] : headings)];
+  const byTitle: JobHints = { receive: titles.find(namesDelivery), count: titles.find(namesCount) };
   const contrary = [byColumns, byTitle].find((hints) => !hints[job] && Object.values(hints).some(Boolean));
   const suggested = (["receive", "count", "edit"] as const).find((one) => contrary?.[one] !== undefined);
   if (suggested === undefined) return undefined;
   const hint = contrary?.[suggested] ?? "";
   // An exported quantity leaves out the held units, and a count would deduct them again.
   const caution = suggested === "edit" ? " If so, first empty the quantities that you did not count." : "";
-  return finding.otherJob`The ${header.headings.includes(hint) ? "column" : "title"} ${{ sign: [hint] }} suggests ${jobWords[suggested].file}. Do you want to ${jobWords[job].action} anyway?${caution} To ${jobWords[suggested].action}, use ${jobRemedy(suggested)}.`.with(
-    { line: header.line, choices: [{ answer: `job=${job}`, label: `Yes, ${jobWords[job].action}` }] },
-  );
+  const question = finding.otherJob`The ${header.headings.includes(hint) ? "column" : "title"} ${{ sign: [hint] }} suggests ${jobWords[suggested].file}. Do you want to ${jobWords[job].action} anyway?${caution} To ${jobWords[suggested].action}, use ${jobRemedy(suggested)}.`;
+  return question.at(header.line).asking("job", { [job]: `Yes, ${jobWords[job].action}` });
 }

@@ -3,10 +3,10 @@
 import { writePairs } from "../cells/pair-list.ts";
 import { Finding } from "../findings/finding.ts";
 import type { Job } from "../findings/job.ts";
+import { unreadSheetWarnings } from "../read/found-table.ts";
 import type { FileRow } from "./file-rows.ts";
-import type { ItemFile } from "./item-file.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
-import { openItemFile } from "./open-item-file.ts";
+import { type ItemFile, openItemFile } from "./item-file.ts";
+import type { ItemFileOptions } from "./table-header.ts";
 
 export interface FileSummary {
   readonly format?: string | undefined;
@@ -44,8 +44,10 @@ function formatRow(row: FileRow): readonly string[] {
   if (row instanceof Finding) return [`${row.details.line ?? "file"}: ${row.words.message}`];
   const { name, sku, description, category, priceMinor, product, options = [], uses, terms } = row;
   const parts = [
-    ...[name, sku && `[${sku}]`, priceMinor, row.quantityAtDefault],
-    ...(row.stocksElsewhere ?? []).map(({ location, quantity }) => `${location}:${quantity}`),
+    ...[name, sku && `[${sku}]`, priceMinor],
+    ...(row.stocks ?? []).map(({ location, quantity }) =>
+      location === "default" ? quantity : `${location}:${quantity}`,
+    ),
     product && `of ${product} (${writePairs(options)})`,
     uses && `uses ${writePairs(uses)}`,
     ...[description && `"${description}"`, category && `in ${category}`],
@@ -69,6 +71,6 @@ export async function summarizeFile(
     format: opened.shop?.name,
     sheet: opened.table.sheet?.name,
     rows,
-    warnings: [...opened.warnings().map(({ words }) => words.message), ...notes],
+    warnings: [...unreadSheetWarnings(opened.table).map(({ words }) => words.message), ...notes],
   };
 }

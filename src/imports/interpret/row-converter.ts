@@ -3,7 +3,7 @@
  * shop's format, or the mapped columns of options, say which rows are the variants of one product.
  */
 
-import { corruptedTextPattern } from "../cells/cell-text.ts";
+import { corruptedTextPattern, saysNoPattern, saysYesPattern } from "../cells/cell-text.ts";
 import {
   htmlToPlainText,
   removeInvisibleCharacters,
@@ -12,17 +12,14 @@ import {
 } from "../cells/fitted-text.ts";
 import { writePairs } from "../cells/pair-list.ts";
 import type { TableRecord } from "../cells/table-records.ts";
-import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
 import { Finding, finding } from "../findings/finding.ts";
-import { isReceiveOrCount, type Job } from "../findings/job.ts";
-import type { AddRowWarning } from "../findings/warning-collector.ts";
+import type { AddRowWarning } from "../findings/finding-list.ts";
+import { changesOnlyStock, type Job } from "../findings/job.ts";
 import { nameKey } from "./columns/exported-item.ts";
 import type { FieldTexts, ItemField } from "./columns/item-fields.ts";
-import type { RowCells } from "./columns/item-row.ts";
+import type { RowCells, RowIdentity } from "./columns/item-row.ts";
 import { shortenWithWarning, textCharactersMax } from "./columns/read-item-row.ts";
 import { applyRestrictions } from "./columns/restrictions.ts";
-import type { RowIdentity } from "./columns/row-identity.ts";
-import { FileSources } from "./file-sources.ts";
 import {
   appendCodeToName,
   cleanCellText,
@@ -30,8 +27,9 @@ import {
   possibleNames,
   scannedCharactersMax,
   toStoredName,
+  uniqueNameWriter,
 } from "./item-names.ts";
-import { findShopKeys } from "./item-source.ts";
+import { buildOptionColumnsIdentity, FileSources, findShopKeys } from "./item-source.ts";
 import { groupedRows } from "./shops/grouped-rows.ts";
 import { mappedOptions } from "./shops/option-columns.ts";
 import {
@@ -43,11 +41,10 @@ import {
 } from "./shops/shop-format.ts";
 import { columnFinder } from "./shops/shop-header.ts";
 import { isOwnExport, type TableHeader } from "./table-header.ts";
-import { buildOptionColumnsIdentity } from "./table-variant.ts";
-import { uniqueNameWriter } from "./unique-name-writer.ts";
 
 export type RowConverter = ReturnType<typeof createRowConverter>;
 
+const unreadOptionsWarning = finding.unreadColumn`The options are not read, because they are not like "XL" or "size=42; color=red".`;
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
 const plainText = (html: string): string => htmlToPlainText(html.slice(0, scannedCharactersMax));
 const comparableName = (name: string): string =>
@@ -74,13 +71,11 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
   const reader =
     format?.createReader() ?? (groups ? groupedRows({ ...layout, handle: ["Handle"], table }) : undefined);
   const isNamed = (field: ItemField): boolean => mapping.named.byField.has(field);
-  const hasStatus =
-    !isNamed("retired") &&
-    !isNamed("hidden") &&
-    format?.columns.retired?.some((one) => indexOf(one) !== undefined);
+  const hasStatusColumn = format?.columns.retired?.some((one) => indexOf(one) !== undefined);
+  const hasStatus = hasStatusColumn && !isNamed("retired") && !isNamed("hidden");
   const skipped = Object.entries(format?.skipped ?? {});
   const writeNames = uniqueNameWriter(format?.listsOnlyStock === true);
-  const keepsTexts = isReceiveOrCount(job) || format?.listsOnlyStock;
+  const keepsTexts = changesOnlyStock(job) || format?.listsOnlyStock;
   const sources = new FileSources();
   /** The columns that have been looked up by heading so far. */
   const indexesRead = new Set<number>();
@@ -132,16 +127,11 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       ? appendCodeToName(toSingleLine(name), sku, warn)
       : shortenWithWarning(name, "name", warn);
     const identity = isShared ? { nameWithoutSku: shortenText(toSingleLine(name)) } : {};
-    if (!hasVariantColumns) return identity;
-    if (options.length > 0 || row.cell(...layout.typed) === "")
-      return {
-        ...identity,
-        optionColumnsIdentity: buildOptionColumnsIdentity(name, options, row.cell("Handle")),
-      };
-    warn(
-      finding.unreadColumn`The options are not read, because they are not like "XL" or "size=42; color=red".`,
-    );
-    return identity;
+    const areUnreadable = hasVariantColumns && options.length === 0 && row.cell(...layout.typed) !== "";
+    if (areUnreadable) warn(unreadOptionsWarning);
+    if (areUnreadable || !hasVariantColumns) return identity;
+    const optionColumnsIdentity = buildOptionColumnsIdentity(name, options, row.cell("Handle"));
+    return { ...identity, optionColumnsIdentity };
   }
 
   /** An identity depends on no other row, so it is taken before the names are made unique. */
@@ -192,10 +182,9 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
         if (!skipReason(row)) reader?.scan?.(row);
         return;
       }
-      const [name, sku = ""] = [
-        record.cells[columns.get("name") ?? -1],
-        record.cells[columns.get("sku") ?? -1],
-      ];
+      const [name, sku = ""] = (["name", "sku"] as const).map(
+        (field) => record.cells[columns.get(field) ?? -1],
+      );
       mayHaveProducts ||= groups && !name;
       if (!name || isOwn || !(sku || groups)) return;
       const key = comparableName(name);
@@ -233,7 +222,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       });
       const committed = isNamed("quantity") ? undefined : format?.committedHeadings;
       const units = committed ? parseIntegerCell(row.cell(...committed)) : 0;
-      const deducted = Number.isInteger(units) && units > 0 && { unitsDeductedByShop: units };
+      const deducted = Number.isInteger(units) && units > 0 && { deductedByShop: units };
       return { cells: row.cells, locationCells, identity, ...deducted };
     },
   };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ItemFileOptions } from "./item-file-options.ts";
 import { summarizeFile } from "./read-file.test-support.ts";
+import type { ItemFileOptions } from "./table-header.ts";
 
 interface ShopFileCase {
   readonly format: string;

@@ -6,7 +6,8 @@ import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
 import { totalWordPattern } from "../cells/total-words.ts";
 import { type Finding, finding } from "../findings/finding.ts";
-import type { ItemFileRow } from "./columns/item-row.ts";
+import { nameKey } from "./columns/exported-item.ts";
+import type { ItemFileRow, RowStock } from "./columns/item-row.ts";
 import { onHandAtExportHeading } from "./columns/quantity-meaning.ts";
 import { textCharactersMax } from "./columns/read-item-row.ts";
 import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings.ts";
@@ -40,17 +41,17 @@ export function createStockDetailsReader(header: TableHeader, location: string |
     ? []
     : [...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], others].flat())];
   const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
-  return (cells: Cells): Partial<ItemFileRow> => {
+  return (cells: Cells, { stocks }: ItemFileRow): Partial<ItemFileRow> => {
     const text = (i = -1): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(binIndexes.map(text).join(" ")).trim();
     const binLocation = text(columns.get("location")) || location;
     // `unitsQuestion` asks about packs.
     const unitOfMeasure = unitIndexes.map(text).find((one) => !isSingleUnit(one) && !saysPacks(one));
-    const quantity = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
+    const onHandAtExport = onHandIndex < 0 ? undefined : readInteger(text(onHandIndex));
+    const withOnHand = (one: RowStock): RowStock =>
+      nameKey(one.location) === nameKey(binLocation ?? defaultLocation) ? { ...one, onHandAtExport } : one;
     return {
-      ...(quantity !== undefined && {
-        onHandAtExport: [{ location: binLocation ?? defaultLocation, quantity }],
-      }),
+      ...(stocks && onHandAtExport !== undefined && { stocks: stocks.map(withOnHand) }),
       ...(bin !== "" && { bin, ...(binLocation && { binLocation }) }),
       ...(unitOfMeasure && { unitOfMeasure }),
       labels: labelIndexes

@@ -1,14 +1,16 @@
 /** Maps the columns of a table of items, by the user's answers, a shop's format and the headings. */
 
+import type { ItemRow } from "../../market/tables/rows.ts";
+import type { DecimalMark } from "../cells/numbers.ts";
 import { Finding } from "../findings/finding.ts";
 import { addsToStock, changesOnlyStock, type Job } from "../findings/job.ts";
 import { findHeadingIndexes, findNamedColumns, type NamedColumns } from "../map/column-answers.ts";
 import { headingKey, normalizeHeading } from "../map/heading-key.ts";
 import { findHeadings, type Headings } from "../map/heading-search.ts";
 import { type Mapping, mapColumns, type Vocabulary } from "../map/mapping.ts";
-import type { FoundTable, TableKind } from "../read/found-table.ts";
+import type { FoundTable, TableKind, TableOptions } from "../read/found-table.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import type { ItemField } from "./columns/item-fields.ts";
+import type { ColumnField, ItemField, UserColumnMapping } from "./columns/item-fields.ts";
 import {
   hasHeadingsOfOwnExport,
   inferQuantityMeaning,
@@ -17,10 +19,33 @@ import {
 } from "./columns/quantity-meaning.ts";
 import { findRestrictions, type RestrictionColumn } from "./columns/restrictions.ts";
 import { type LocationInImportFile, parseLocationHeading } from "./columns/store-columns.ts";
-import type { ColumnField } from "./columns/user-column-mapping.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
 import { itemVocabulary } from "./item-vocabulary.ts";
 import { columnFinder, recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
+
+/** What the request and the market say about how a file of items is read. */
+export interface ItemFileOptions extends TableOptions {
+  /** The market's currency. */
+  readonly currency: string;
+  /** The columns that the user has chosen. The others are detected from the headings. */
+  readonly userColumnMapping?: UserColumnMapping;
+  /** Number of decimal places in the market's prices. */
+  readonly decimals: number;
+  /** Whether the market has other locations than `default`. */
+  readonly hasLocations?: boolean;
+  /** The names of the market's locations. */
+  readonly locationNames?: readonly string[];
+  /** Looks up the market's items that have these skus. */
+  itemsWithSkus?(skus: readonly string[]): Promise<readonly Pick<ItemRow, "name" | "sku">[]>;
+  /** The decimal mark, if the user specified it. Otherwise it is detected from the file's numbers. */
+  readonly decimalMark?: DecimalMark;
+  /** The location that the user gave for the file's quantities. */
+  readonly location?: string;
+  /**
+   * Whether the import skips the rows whose item the market does not have. If so, a row with an unreadable cell is
+   * still yielded as a row, because its error does not matter if its item turns out to be unknown.
+   */
+  readonly skipUnknown?: boolean;
+}
 
 export interface TableHeader extends Headings {
   /** The headings, with "" for each column that the user wants ignored. */
@@ -47,19 +72,10 @@ export const internalHeadings = ["as exported", onHandAtExportHeading];
 export const itemTableKind = (options: ItemFileOptions): TableKind<TableHeader> => ({
   findHeader(start, isSheet) {
     const { job, currency, userColumnMapping = new Map() } = options;
-    const { meaningOf, ...rest } = itemVocabulary(job, currency);
-    const vocabulary = {
-      ...rest,
-      meaningOf: (one: string) => meaningOf(parseLocationHeading(one) ? "quantity" : one),
-    };
-    const row = findHeadings(
-      start,
-      isSheet,
-      vocabulary,
-      userColumnMapping,
-      job,
-      (all) => !!recognizeShop(all),
-    );
+    const usual = itemVocabulary(job, currency);
+    const meaningOf = (heading: string) =>
+      usual.meaningOf(parseLocationHeading(heading) ? "quantity" : heading);
+    const row = findHeadings(start, isSheet, { ...usual, meaningOf }, userColumnMapping, job, recognizeShop);
     return row instanceof Finding ? row : mapItemColumns(row, options);
   },
   score: ({ shop, mapping, perLocationColumns, headings }) =>
@@ -107,16 +123,14 @@ export function mapItemColumns(
     const index = field === "options" ? typedOptionsIndex(mapping, headings) : indexes[0];
     if (field !== "bin" && !isOnlyChecked && !lacksProduct && index !== undefined) columns.set(field, index);
   }
-  const applied = shop?.format.appliedRestriction
-    ? shop.columnIndexOf(shop.format.appliedRestriction)
-    : undefined;
-  const used = [...mapping.byField.values(), mapping.rivals.map(({ index }) => index), applied ?? []].flat();
+  const applied = shop?.format.appliedRestriction;
+  const rivals = mapping.rivals.map(({ index }) => index);
+  const used = new Set([...mapping.byField.values(), rivals, ...locationIndexes].flat());
+  if (applied) used.add(shop.columnIndexOf(applied) ?? -1);
   const readsOnlyStock = changesOnlyStock(job) || shop?.format.listsOnlyStock;
   const indexOf = columnFinder(headings);
   const parents = shop || columns.has("product") ? [] : ["Parent", "Parent SKU", "Parent ID"].map(indexOf);
-  const hasLongSkuHeading = /. sku\b|\bsku ./.test(
-    normalizeHeading(headings[columns.get("sku") ?? -1] ?? ""),
-  );
+  const skuHeading = normalizeHeading(headings[columns.get("sku") ?? -1] ?? "");
   return {
     ...row,
     readableHeadings: headings,
@@ -125,11 +139,9 @@ export function mapItemColumns(
     columns,
     perLocationColumns: named.byField.has("quantity") ? [] : locationColumns,
     shop,
-    restrictions: readsOnlyStock
-      ? []
-      : findRestrictions(without(new Set([...used, ...locationIndexes])), answers),
+    restrictions: readsOnlyStock ? [] : findRestrictions(without(used), answers),
     parentIndex: parents.find((index) => index !== undefined),
-    productIdIndex: hasLongSkuHeading ? indexOf("Product ID") : undefined,
+    productIdIndex: /. sku\b|\bsku ./.test(skuHeading) ? indexOf("Product ID") : undefined,
   };
 }
 

@@ -3,20 +3,19 @@
 import { foldName } from "../../market/values/names.ts";
 import { cellText } from "../cells/cell-text.ts";
 import { readInteger } from "../cells/numbers.ts";
-import { type Finding, finding } from "../findings/finding.ts";
+import { type Finding, finding, quoteList } from "../findings/finding.ts";
 import { addsToStock } from "../findings/job.ts";
-import { quoteList } from "../findings/quote-cell-text.ts";
 import { dataRecords } from "../read/data-records.ts";
 import { saysDelivered, saysPacks, saysUndelivered } from "./columns/stock-headings.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
 import { itemText } from "./stock-rows.ts";
-import { type ItemTable, isExport, quantityColumnIndexes } from "./table-header.ts";
+import { type ItemFileOptions, type ItemTable, isExport, quantityColumnIndexes } from "./table-header.ts";
 
 /** The question names the first row with each kind of doubt. */
 export async function unitsQuestion(
   table: ItemTable,
-  { job, hasLocations }: ItemFileOptions,
+  options: ItemFileOptions,
 ): Promise<Finding | undefined> {
+  const { job, hasLocations } = options;
   const { omittedLines: hiddenLines, ...header } = table.header;
   const { headings, columns, mapping, titles } = header;
   const [isDelivery, [unitIndex = -1] = []] = [addsToStock(job), mapping.byField.get("unit")];
@@ -53,9 +52,6 @@ export async function unitsQuestion(
   }
   const sentences = Object.values(doubts).join(" ");
   if (sentences === "") return undefined;
-  const choices = [{ answer: "units=confirm", label: "Yes, read them as they are" }];
-  return finding.doubtfulUnits`${sentences} Or are the quantities right as they are?`.with({
-    line: header.line,
-    choices,
-  });
+  const question = finding.doubtfulUnits`${sentences} Or are the quantities right as they are?`;
+  return question.at(header.line).asking("units", { confirm: "Yes, read them as they are" });
 }

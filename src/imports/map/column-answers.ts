@@ -7,8 +7,7 @@
  *     ignore=Weight           this column is not read
  */
 
-import { Finding, finding, type Phrase } from "../findings/finding.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { Finding, finding, type Phrase, quoteCellText } from "../findings/finding.ts";
 import { byInterface, remedy, unworded } from "../findings/remedies.ts";
 import { headingCharactersMax, normalizeHeading } from "./heading-key.ts";
 
@@ -65,31 +64,27 @@ export function findNamedColumns<Field extends string>(
   headings: readonly string[],
   fields: FieldList<Field>,
 ): NamedColumns<Field> | Finding {
-  const byField = new Map<Field, readonly number[]>();
-  let ignored: readonly number[] = [];
+  const [byField, ignored] = [new Map<Field, readonly number[]>(), new Set<number>()];
   for (const [field, columns] of answers) {
-    const indexes = new Set<number>();
+    const indexes = field === "ignore" ? ignored : new Set<number>();
     for (const column of columns) {
       const found = findColumn(field === "ignore" ? field : fields.nameOf(field), column, headings);
       if (found instanceof Finding) return found.withHeadingsToChoose(headings);
       indexes.add(found);
     }
-    if (field === "ignore") ignored = [...indexes];
-    else byField.set(field, [...indexes]);
+    if (field !== "ignore") byField.set(field, [...indexes]);
   }
   // The answers of several rounds add up, so a column that was ignored may be named later.
-  const named = [...byField.values()].flat();
-  return { byField, ignored: new Set(ignored.filter((i) => !named.includes(i))) };
+  for (const i of [...byField.values()].flat()) ignored.delete(i);
+  return { byField, ignored };
 }
 
 /** A number always counts the columns, even if a heading has the same digits. */
 function findColumn(name: string, column: string, headings: readonly string[]): number | Finding {
   if (/^[1-9]\d*$/.test(column) && Number(column) <= headings.length) return Number(column) - 1;
   const [first, second] = findHeadingIndexes(column, headings);
-  const answer = byInterface(
-    answerRemedy(name, column.slice(0, headingCharactersMax)).message,
-    quoteCellText(column),
-  );
+  const flag = answerRemedy(name, column.slice(0, headingCharactersMax)).message;
+  const answer = byInterface(flag, quoteCellText(column));
   if (first === undefined)
     return finding.missingColumn`${answer} names no column of the file. Choose one of ${{ headings }}.${unworded(answerRemedy(name))}`;
   if (second === undefined) return first;

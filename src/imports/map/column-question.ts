@@ -1,9 +1,8 @@
 /** The one question about a table's columns. It shows every column, so that one round of answers settles them all. */
 
 import { cellText } from "../cells/cell-text.ts";
-import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase, quoteCellText } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
 import { dataRecords } from "../read/data-records.ts";
 import type { FoundTable } from "../read/found-table.ts";
 import { answerRemedy, columnReference } from "./column-answers.ts";
@@ -74,12 +73,10 @@ export async function describeColumns<Field extends string>(
 export function columnQuestion({ header }: FoundTable, facts: ColumnTable): Finding | undefined {
   const doubted = facts.columns.filter(({ doubt }) => doubt);
   if (doubted.length + facts.missing.length === 0) return undefined;
-  const aboutDoubts = doubted
-    .slice(0, shown.doubtsWorded)
-    .map(({ number, heading, doubt = "rival", mayBe = "" }) => {
-      const column = columnReference(number - 1, header.headings);
-      return phrase` Column ${number}, ${quoteCellText(heading)}, ${doubtReasons[doubt]}. If it is the ${mayBe}, use ${answerRemedy(mayBe, column)}, and otherwise ${answerRemedy("ignore", column)}.`;
-    });
+  const aboutDoubt = ({ number, heading, doubt = "rival", mayBe = "" }: ShownColumn): Phrase => {
+    const column = columnReference(number - 1, header.headings);
+    return phrase` Column ${number}, ${quoteCellText(heading)}, ${doubtReasons[doubt]}. If it is the ${mayBe}, use ${answerRemedy(mayBe, column)}, and otherwise ${answerRemedy("ignore", column)}.`;
+  };
   const aboutMissing = facts.missing
     .filter((name) => !doubted.some(({ mayBe, doubt }) => mayBe === name && doubt !== "numbers"))
     .map((name) =>
@@ -87,8 +84,8 @@ export function columnQuestion({ header }: FoundTable, facts: ColumnTable): Find
         ? phrase` No column is known to name the items: use ${answerRemedy("sku")} or ${answerRemedy("name")}.`
         : phrase` No column is known to have the ${name}: use ${answerRemedy(name)}.`,
     );
-  const sentences = [...aboutMissing, ...aboutDoubts].reduce((all: Phrase, one) => phrase`${all}${one}`);
-  const { code, words } = finding.whichColumns`Say what the columns are.${sentences}`;
-  const question = new Finding(code, { ...words, facts: { ...facts } }, { line: header.line });
-  return question.withHeadingsToChoose(header.headings);
+  const sentences = [...aboutMissing, ...doubted.slice(0, shown.doubtsWorded).map(aboutDoubt)];
+  const words = { ...sentences.reduce((all, one) => phrase`${all}${one}`), facts: { ...facts } };
+  const question = finding.whichColumns`Say what the columns are.${words}`;
+  return question.at(header.line).withHeadingsToChoose(header.headings);
 }

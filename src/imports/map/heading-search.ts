@@ -28,11 +28,11 @@ export function findHeadings<Field extends string>(
   { meaningOf }: Vocabulary<Field>,
   answers: ColumnAnswers<Field>,
   job: Job,
-  isShopHeader: (cells: readonly string[]) => boolean = () => false,
+  recognizeShop?: (cells: readonly string[]) => object | undefined,
 ): Headings | Finding {
   const namedHeadings = [...answers.values()].flat().filter((column) => !/^\d+$/.test(column));
   const score = (cells: readonly string[]): number => {
-    if (isShopHeader(cells)) return Number.POSITIVE_INFINITY;
+    if (recognizeShop?.(cells)) return Number.POSITIVE_INFINITY;
     const filled = cells.filter(Boolean);
     const fields = new Set(filled.flatMap((cell) => meaningOf(cell)?.field ?? []));
     const known =
@@ -59,30 +59,18 @@ export function findHeadings<Field extends string>(
     for (const [i, cell] of record.cells.entries())
       if (!firstCells.has(i) && trimCell(cell)) firstCells.set(i, cell);
   }
-  return {
-    ...row,
-    line,
-    isKnown,
-    titles,
-    firstCells,
-    ...(hasNone && { headings: row.headings.map(() => "") }),
-  };
+  const headings = hasNone ? row.headings.map(() => "") : row.headings;
+  return { ...row, headings, line, isKnown, titles, firstCells };
 }
 
 /**
  * Asks whether a row of unknown headings is a row of data. It cannot be one if the job reads numbers, and
  * neither it nor a row above it has a digit.
  */
-export function headingsQuestion(
-  { isKnown, line, headings, titles }: Headings,
-  job: Job,
-  readsNumbers: boolean,
-): Finding[] {
+export function headingsQuestion(row: Headings, job: Job, readsNumbers: boolean): Finding[] {
+  const { isKnown, line, headings, titles } = row;
   if (isKnown || (readsNumbers && ![...titles, ...headings].some((cell) => /\d/.test(cell)))) return [];
-  const choices = [
-    { answer: "headings=yes", label: "It has the headings" },
-    { answer: "headings=none", label: "The file has no headings" },
-  ];
+  const labels = { yes: "It has the headings", none: "The file has no headings" };
   const question = finding.whichHeadings`No heading is known. Does this line have the headings: ${{ headings }}?`;
-  return unanswered(job, [question.with({ line, choices })]);
+  return unanswered(job, [question.at(line).asking("headings", labels)]);
 }

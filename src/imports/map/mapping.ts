@@ -55,12 +55,11 @@ export interface Mapping<Field extends string> {
   readonly rivals: readonly { readonly field: Field; readonly index: number; readonly first: number }[];
 }
 
+type TableStart = Readonly<{ headings: readonly string[]; firstCells: ReadonlyMap<number, string> }>;
+
 /** `preset` has the columns that a shop's format prescribes. An empty list there turns the field off. */
 export function mapColumns<Field extends string>(
-  {
-    headings,
-    firstCells,
-  }: { readonly headings: readonly string[]; readonly firstCells: ReadonlyMap<number, string> },
+  { headings, firstCells }: TableStart,
   { fields, meaningOf }: Vocabulary<Field>,
   named: NamedColumns<Field>,
   preset: ReadonlyMap<Field, readonly number[]> = new Map(),
@@ -71,9 +70,8 @@ export function mapColumns<Field extends string>(
   const assign = (field: Field, claims: readonly number[]): void => {
     const free = claims.filter((i) => !taken.has(i));
     // An empty column does not contradict a filled one, so a filled one comes first.
-    const [first = -1, ...others] = free.toSorted(
-      (a, b) => Number(firstCells.has(b)) - Number(firstCells.has(a)),
-    );
+    const isFilled = (i: number): number => Number(firstCells.has(i));
+    const [first = -1, ...others] = free.toSorted((a, b) => isFilled(b) - isFilled(a));
     if (fields.repeatable.includes(field)) {
       // Naming one column of such a field adds it to those that the headings give.
       const given = byField.get(field);
@@ -90,28 +88,19 @@ export function mapColumns<Field extends string>(
   for (const field of fields.all) {
     const claims = meanings.flatMap((one, i) => (one?.field === field ? { i, rank: one.rank } : []));
     const bestRank = claims.reduce((best, { rank }) => Math.min(best, rank), Number.POSITIVE_INFINITY);
-    assign(
-      field,
-      claims.filter(({ rank }) => rank === bestRank).map(({ i }) => i),
-    );
+    const best = claims.filter(({ rank }) => rank === bestRank).map(({ i }) => i);
+    assign(field, best);
   }
   return { byField: new Map([...byField].filter(([, indexes]) => indexes.length > 0)), named, rivals };
 }
 
-/** Tests whether a row has a text in the column `index`, and another one in the column `first`. */
-const contradicts =
-  (index: number, first: number): RowTest =>
-  (cells) =>
-    Boolean(cells[index]) && cellText(cells[index] ?? "") !== cellText(cells[first] ?? "");
-
 /** A rival is in doubt only if reading it instead would make a difference. */
 export const rivalDoubts = <Field extends string>({ rivals }: Mapping<Field>): Doubt<Field>[] =>
-  rivals.map(({ field, index, first }) => ({
-    index,
-    field,
-    reason: "rival",
-    when: [contradicts(index, first)],
-  }));
+  rivals.map(({ field, index, first }) => {
+    const contradicts: RowTest = (cells) =>
+      !!cells[index] && cellText(cells[index]) !== cellText(cells[first] ?? "");
+    return { index, field, reason: "rival", when: [contradicts] };
+  });
 
 /** Whether the user has said what the column is, or which column has the field. */
 export const isSettled = <Field extends string>(

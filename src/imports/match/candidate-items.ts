@@ -10,72 +10,59 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import { exceedsNameLength, foldName } from "../../market/values/names.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { sourceKey } from "../interpret/file-sources.ts";
-import type { MarketLookup } from "./market-lookup.ts";
+import type { ItemAndProductNames, ItemFileRow } from "../interpret/columns/item-row.ts";
+import { sourceKey } from "../interpret/item-source.ts";
 import { hasOptionsOf, productNameOf } from "./row-match.ts";
 
+/** The lists of values to search for, such as `{ ids: [7], names: ["Tea"], skus: [] }`. */
+type Keys<Names extends string> = {
+  readonly [Name in Names]: readonly (Name extends "ids" ? number : string)[];
+};
+
+/** The read queries with which an import finds the existing items that its rows may refer to. */
+export interface MarketLookup {
+  /** Returns the items that have any of these ids, names or skus. */
+  items(keys: Keys<"ids" | "names" | "skus">): Promise<ItemRow[]>;
+  /** Returns the sources of the items with these ids or handles, and of the *first* variant of each named product. */
+  sources(keys: Keys<"ids" | "handles" | "products">): Promise<FoundSource[]>;
+  /** Returns the sources of the items with these variant digests, and of *all* variants of each named product. */
+  sourcesWithAllVariants(keys: Keys<"variants" | "products">): Promise<FoundSource[]>;
+}
+
 type Items = readonly ItemRow[];
+type Rows = readonly ItemFileRow[];
 
-export class CandidateItems {
-  readonly #sources: ReadonlyMap<number, ItemSource | undefined>;
-  readonly #byKey = new Map<number | string, ItemRow>();
-  readonly #byHandle: ReadonlyMap<string | undefined, Items>;
-  readonly #byVariantDigest: ReadonlyMap<string | undefined, Items>;
-  readonly #byProduct: ReadonlyMap<string, Items>;
+export type CandidateItems = ReturnType<typeof indexCandidates>;
 
-  constructor(items: Items, sources: readonly FoundSource[] = []) {
-    this.#sources = new Map(sources.map(({ item, source }) => [item, source]));
-    for (const item of items) {
-      const source = this.sourceOf(item);
-      this.#byKey.set(item.id, item).set(`name ${foldName(item.name)}`, item);
-      if (item.sku !== undefined) this.#byKey.set(`sku ${item.sku}`, item);
-      if (source !== undefined) this.#byKey.set(`source ${sourceKey(source)}`, item);
-    }
-    this.#byHandle = Map.groupBy(items, (item) => this.sourceOf(item)?.handle);
-    this.#byVariantDigest = Map.groupBy(items, (item) => this.sourceOf(item)?.variant);
-    this.#byProduct = Map.groupBy(items.filter(productNameOf), (item) => nameKey(productNameOf(item) ?? ""));
+export function indexCandidates(items: Items, sources: readonly FoundSource[] = []) {
+  const sourceById = new Map(sources.map(({ item, source }) => [item, source]));
+  const byKey = new Map<number | string, ItemRow>();
+  for (const item of items) {
+    const source = sourceById.get(item.id);
+    byKey.set(item.id, item).set(`name ${foldName(item.name)}`, item);
+    if (item.sku !== undefined) byKey.set(`sku ${item.sku}`, item);
+    if (source !== undefined) byKey.set(`source ${sourceKey(source)}`, item);
   }
-
-  withId(id: number): ItemRow | undefined {
-    return this.#byKey.get(id);
-  }
-
-  /** The name is tried as written, and then normalized. */
-  withName(name = ""): ItemRow | undefined {
-    return this.#byKey.get(`name ${foldName(name)}`) ?? this.#byKey.get(`name ${nameKey(name)}`);
-  }
-
-  withSku(sku = ""): ItemRow | undefined {
-    return this.#byKey.get(`sku ${sku}`);
-  }
-
-  withSource(source: ItemSource): ItemRow | undefined {
-    return this.#byKey.get(`source ${sourceKey(source)}`);
-  }
-
-  withVariantDigest(digest: string): Items {
-    return this.#byVariantDigest.get(digest) ?? [];
-  }
-
-  withHandleOf(source: ItemSource): Items {
-    return this.#byHandle.get(source.handle) ?? [];
-  }
-
-  /** Returns those of the product's variants that were fetched. */
-  variantsOf(product = ""): Items {
-    return this.#byProduct.get(nameKey(product)) ?? [];
-  }
-
-  largestProductSize(): number {
-    return [...this.#byProduct.values()].reduce((size, { length }) => Math.max(size, length), 0);
-  }
-
-  /** With `system`, returns only a source from that shop platform. */
-  sourceOf(item: ItemRow, system?: string): ItemSource | undefined {
-    const source = this.#sources.get(item.id);
-    return system === undefined || source?.system === system ? source : undefined;
-  }
+  const byHandle = Map.groupBy(items, ({ id }) => sourceById.get(id)?.handle);
+  const byVariantDigest = Map.groupBy(items, ({ id }) => sourceById.get(id)?.variant);
+  const byProduct = Map.groupBy(items.filter(productNameOf), (item) => nameKey(productNameOf(item) ?? ""));
+  return {
+    withId: (id: number) => byKey.get(id),
+    /** The name is tried as written, and then normalized. */
+    withName: (name = "") => byKey.get(`name ${foldName(name)}`) ?? byKey.get(`name ${nameKey(name)}`),
+    withSku: (sku = "") => byKey.get(`sku ${sku}`),
+    withSource: (source: ItemSource) => byKey.get(`source ${sourceKey(source)}`),
+    withVariantDigest: (digest: string): Items => byVariantDigest.get(digest) ?? [],
+    withHandleOf: ({ handle }: ItemSource): Items => byHandle.get(handle) ?? [],
+    /** Returns those of the product's variants that were fetched. */
+    variantsOf: (product = ""): Items => byProduct.get(nameKey(product)) ?? [],
+    largestProductSize: [...byProduct.values()].reduce((size, { length }) => Math.max(size, length), 0),
+    /** With `system`, returns only a source from that shop platform. */
+    sourceOf(item: ItemRow, system?: string): ItemSource | undefined {
+      const source = sourceById.get(item.id);
+      return system === undefined || source?.system === system ? source : undefined;
+    },
+  };
 }
 
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
@@ -84,15 +71,12 @@ const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
 const identityOf = (row: ItemFileRow) => row.shopExportIdentity ?? row.optionColumnsIdentity;
 
 /** Lists the names that an import may have given the row's item and product, such as `Mug (mug-2) - Large`. */
-const namesOf = (row: ItemFileRow): readonly { name?: string; product?: string }[] =>
-  [row, row.fallbackNames, identityOf(row)?.plainNames, identityOf(row)?.namesWithId].flatMap(
-    (one) => one ?? [],
-  );
+function namesOf(row: ItemFileRow): readonly Partial<ItemAndProductNames>[] {
+  const { plainNames, namesWithId } = identityOf(row) ?? {};
+  return [row, row.fallbackNames, plainNames, namesWithId].flatMap((one) => one ?? []);
+}
 
-export async function lookUpCandidates(
-  rows: readonly ItemFileRow[],
-  market: MarketLookup,
-): Promise<CandidateItems> {
+export async function lookUpCandidates(rows: Rows, market: MarketLookup): Promise<CandidateItems> {
   const rowsWithIdentity = rows.filter((row) => identityOf(row) ?? (row.product && !row.exported));
   const sources = rowsWithIdentity.length > 0 ? await lookUpRelatives(rowsWithIdentity, market) : [];
   const labels = rows
@@ -114,13 +98,12 @@ export async function lookUpCandidates(
   const known = new Set(sources.map(({ item }) => item));
   const ids = rowsWithIdentity.length > 0 ? items.map(({ id }) => id).filter((id) => !known.has(id)) : [];
   const further = ids.length > 0 ? await market.sources({ ids, handles: [], products: [] }) : [];
-  return new CandidateItems(items, [...sources, ...further]);
+  return indexCandidates(items, [...sources, ...further]);
 }
 
 /** Finds the items that have a row's id, and the items of the rows' products. */
-async function lookUpRelatives(rows: readonly ItemFileRow[], market: MarketLookup): Promise<FoundSource[]> {
-  const productsOf = (some: readonly ItemFileRow[]) =>
-    distinct(some.flatMap(namesOf).map((one) => one.product));
+async function lookUpRelatives(rows: Rows, market: MarketLookup): Promise<FoundSource[]> {
+  const productsOf = (some: Rows) => distinct(some.flatMap(namesOf).map((one) => one.product));
   const variants = distinct(rows.map((row) => row.shopExportIdentity?.permanentId?.digest));
   const products = productsOf(rows.filter((row) => !row.shopExportIdentity));
   const found =
@@ -135,18 +118,13 @@ async function lookUpRelatives(rows: readonly ItemFileRow[], market: MarketLooku
 }
 
 /** A row with the sku `SHIRT-M` and the size `L` may mean the shirt in either size, so all sizes are fetched. */
-async function lookUpContradictedProducts(
-  rows: readonly ItemFileRow[],
-  found: Items,
-  market: MarketLookup,
-): Promise<Items> {
+async function lookUpContradictedProducts(rows: Rows, found: Items, market: MarketLookup): Promise<Items> {
   const itemsBySku = new Map(found.map((item) => [item.sku, item]));
-  const products = distinct(
-    rows.map((row) => {
-      const item = itemsBySku.get(row.sku ?? "");
-      return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
-    }),
-  );
+  const contradictedProduct = (row: ItemFileRow): string | undefined => {
+    const item = itemsBySku.get(row.sku ?? "");
+    return item && !hasOptionsOf(row, item) ? productNameOf(item) : undefined;
+  };
+  const products = distinct(rows.map(contradictedProduct));
   if (products.length === 0) return [];
   const variants = await market.sourcesWithAllVariants({ variants: [], products });
   return await market.items({ ids: variants.map(({ item }) => item), names: [], skus: [] });

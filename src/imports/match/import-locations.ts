@@ -13,9 +13,8 @@ import { defaultLocation, onHand } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { newTextProblem, textProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
+import { Finding, finding, type Phrase, phrase, quoteList } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
-import { quoteList } from "../findings/quote-cell-text.ts";
 import {
   askForLocation,
   askForSameLocation,
@@ -25,18 +24,12 @@ import {
   newLocationRemedy,
 } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
-import {
-  type ItemFileRow,
-  type LocationQuantity,
-  rowQuantities,
-  toRowStocks,
-} from "../interpret/columns/item-row.ts";
+import { columnRemedy } from "../interpret/columns/item-fields.ts";
+import { defaultFirst, type ItemFileRow, type RowStock } from "../interpret/columns/item-row.ts";
 import type { LocationInImportFile } from "../interpret/columns/store-columns.ts";
-import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 
-export const renamingAdvice = (name: string): Phrase =>
-  phrase`For a renamed location, use ${askForSameLocation(name)}.`;
+const renamingAdvice = (name: string) => phrase`For a renamed location, use ${askForSameLocation(name)}.`;
 
 /** A finding lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
@@ -68,8 +61,8 @@ export class ImportLocations {
     return this.#aliases.get(nameKey(name)) ?? this.#byName.get(nameKey(name));
   }
 
-  /** Records which names the user calls new, and the aliases, each as `NAME=EXISTING`. Refuses a bad alias. */
-  recordAnswers(newNames: readonly string[] = [], aliases: readonly string[] = []): Finding | undefined {
+  /** Records which names the user calls new, and the aliases, each as `NAME=EXISTING`. `chosen` must be a location. */
+  recordAnswers(newNames: readonly string[] = [], aliases: readonly string[] = [], chosen?: string) {
     for (const name of newNames) this.#confirmedNames.add(nameKey(name));
     for (const alias of aliases) {
       // Both names may contain "=".
@@ -86,7 +79,8 @@ export class ImportLocations {
         return finding.invalidLocation`There are two answers for the location ${{ name }}. Give only one.`;
       this.#aliases.set(nameKey(name), location);
     }
-    return undefined;
+    if (chosen === undefined || this.find(chosen)) return undefined;
+    return this.notFoundProblem(chosen, phrase` ${renamingAdvice(chosen)}`);
   }
 
   /** Finds a location, or adds it to the plan until `questions` asks about it. `advice` continues a refusal. */
@@ -116,29 +110,21 @@ export class ImportLocations {
     // These fields put no units anywhere, so an unknown name in them is no error.
     const notCarrying = given.locationsNotCarryingItem?.flatMap((name) => this.find(name)?.name ?? []);
     const binLocation = given.binLocation && this.find(given.binLocation)?.name;
-    const rename = (one: LocationQuantity) => ({ ...one, location: this.#marketName(one.location) });
-    const { stocksElsewhere, ...row } = {
+    const row = {
       ...given,
-      ...(given.onHandAtExport && { onHandAtExport: given.onHandAtExport.map(rename) }),
       ...(binLocation && { binLocation }),
       ...(notCarrying && { locationsNotCarryingItem: notCarrying }),
     };
-    if (stocksElsewhere === undefined) return row;
-    const stocks = new Map<string, LocationQuantity>();
-    for (const { location: name, quantity } of rowQuantities(given)) {
-      const location = this.findOrAdd({ name }, mayNameBins ? binsAdvice : undefined);
+    if (!row.stocks?.some(({ location }) => location !== defaultLocation)) return row;
+    const stocks = new Map<string, RowStock>();
+    for (const stock of row.stocks) {
+      const location = this.findOrAdd({ name: stock.location }, mayNameBins ? binsAdvice : undefined);
       if (location instanceof Finding) return location;
       if (stocks.has(location.name))
         return finding.repeatedItem`The item has two quantities for ${{ location: location.name }}, under different names. Write all of its units there under one name.`;
-      stocks.set(location.name, { location: location.name, quantity });
+      stocks.set(location.name, { ...stock, location: location.name });
     }
-    return {
-      ...row,
-      ...toRowStocks([...stocks.values()]),
-      ...(row.quantityAtDefault === undefined &&
-        stocks.has(defaultLocation) && { isDefaultLocationNamed: true }),
-      ...(row.unitsDeductedByShop && { unitsDeductedByShop: row.unitsDeductedByShop.map(rename) }),
-    };
+    return { ...row, stocks: [...stocks.values()].sort(defaultFirst) };
   }
 
   /**
@@ -162,7 +148,8 @@ export class ImportLocations {
 
   /** With `Mall=default`, the units that the market has at its own location `Mall` would count twice. */
   aliasProblem(item: ItemRow): Finding | undefined {
-    const stock = item.places?.find((at) => onHand(at) > 0 && this.#marketName(at.location) !== at.location);
+    const meansOther = (name: string): boolean => (this.find(name)?.name ?? name) !== name;
+    const stock = item.places?.find((at) => onHand(at) > 0 && meansOther(at.location));
     return (
       stock &&
       finding.invalidLocation`${{ item: item.name }} has a stock of ${onHand(stock)} at ${{ location: stock.location }}, which would count twice if that name meant another location. First empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${stock.location}`)}. Then repeat this import.`
@@ -174,14 +161,8 @@ export class ImportLocations {
   }
 
   #choices(): string {
-    const list = quoteList(this.#existingNames);
-    return list.length <= listedNamesLengthMax
-      ? list
-      : `the market's ${this.#existingNames.length} locations`;
-  }
-
-  #marketName(name: string): string {
-    return this.find(name)?.name ?? name;
+    const [list, count] = [quoteList(this.#existingNames), this.#existingNames.length];
+    return list.length <= listedNamesLengthMax ? list : `the market's ${count} locations`;
   }
 
   #register(location: LocationDefinition): LocationDefinition {

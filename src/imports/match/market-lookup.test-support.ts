@@ -1,5 +1,5 @@
 /** A lookup for tests, of a market whose items have no sources. */
-import type { MarketLookup } from "./market-lookup.ts";
+import type { MarketLookup } from "./candidate-items.ts";
 
 export const lookupWithoutSources = (items: MarketLookup["items"]): MarketLookup => ({
   items,

@@ -13,7 +13,7 @@ import { importLimits } from "../findings/limits.ts";
 import { newItemsRemedy } from "../findings/remedies.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import type { MarketLookup } from "./market-lookup.ts";
+import type { MarketLookup } from "./candidate-items.ts";
 import { productNameOf } from "./row-match.ts";
 
 const listedNamesMax = 10;

@@ -11,11 +11,14 @@
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { finding } from "../findings/finding.ts";
-import { type ItemFileRow, optionsLabel } from "../interpret/columns/item-row.ts";
-import type { OptionColumnsIdentity } from "../interpret/columns/row-identity.ts";
-import { sourceKey } from "../interpret/file-sources.ts";
+import { type ItemFileRow, type OptionColumnsIdentity, optionsLabel } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
-import { genericTableSystem, optionDigests, storedOptionDigests } from "../interpret/table-variant.ts";
+import {
+  genericTableSystem,
+  optionDigests,
+  sourceKey,
+  storedOptionDigests,
+} from "../interpret/item-source.ts";
 import type { CandidateItems } from "./candidate-items.ts";
 import { findBySku, skuTakenProblem } from "./key-match.ts";
 import {
@@ -36,6 +39,15 @@ interface Family {
 
 const valuesKey = (options: readonly Pair[]): string => String(options.map(({ value }) => value).sort());
 
+function indexFamily(all: ReadonlySet<ItemRow>, items: CandidateItems): Family {
+  const members = Array.from(all, (item) => {
+    const own = item.links?.product?.options ?? [];
+    const source = own.length === 0 ? items.sourceOf(item, genericTableSystem) : undefined;
+    return { item, options: source ? storedOptionDigests(source) : optionDigests(own) };
+  });
+  return { items: all, byValues: Map.groupBy(members, ({ options }) => valuesKey(options)) };
+}
+
 /** A column may have been renamed, as from `Color` to `Colour`. Such options are compared in their order. */
 function areSameOptions(ofRow: readonly Pair[], ofItem: readonly Pair[]): boolean {
   const renamed = ofItem.filter((own) => !ofRow.some(({ name }) => name === own.name));
@@ -44,21 +56,28 @@ function areSameOptions(ofRow: readonly Pair[], ofItem: readonly Pair[]): boolea
   );
 }
 
-/** Matches the rows of one file. */
-export class OptionMatcher {
-  readonly #questions: RowQuestions;
-  readonly #families = new WeakMap<CandidateItems, Map<string, Family>>();
-  readonly #storedSources = new Set<string>();
+/** Returns the matcher for the rows of one file. */
+export function createOptionMatcher(questions: RowQuestions) {
+  const families = new WeakMap<CandidateItems, Map<string, Family>>();
+  const storedSources = new Set<string>();
 
-  constructor(questions: RowQuestions) {
-    this.#questions = questions;
+  /** `plainItems` are the items without a product that earlier rows of this name have added. */
+  function familyOf(product: string | undefined, plainItems: readonly ItemRow[], items: CandidateItems) {
+    const [known, key] = [
+      families.get(items) ?? new Map<string, Family>(),
+      `${product} ${plainItems[0]?.id}`,
+    ];
+    const family =
+      known.get(key) ?? indexFamily(new Set([...items.variantsOf(product), ...plainItems]), items);
+    families.set(items, known.set(key, family));
+    return family;
   }
 
-  match(given: ItemFileRow, identity: OptionColumnsIdentity, items: CandidateItems): MatchOutcome {
+  return (given: ItemFileRow, identity: OptionColumnsIdentity, items: CandidateItems): MatchOutcome => {
     const { nameWithoutOptions: name, options, source } = identity;
     if (identity.possibleProductRow) {
       const labels = { skip: "Skip it: it describes the variants", item: "It is an item of its own" };
-      const answer = this.#questions.ask("product-row", given.line, labels, () => {
+      const answer = questions.ask("product-row", given.line, labels, () => {
         return finding.ambiguousItem`The row ${{ name }} has no options, and other rows have its variants. What is it?`;
       });
       if (answer !== "item") return answer ? "skipped" : "waits";
@@ -66,7 +85,8 @@ export class OptionMatcher {
     // A second product `Mug` is called `Mug (mug-2)`.
     const hasId = items.variantsOf(identity.namesWithId.product).length > 0;
     const names = hasId ? identity.namesWithId : identity.plainNames;
-    const family = this.#family(names.product, hasId ? [] : items.withHandleOf(source), items);
+    const family = familyOf(names.product, hasId ? [] : items.withHandleOf(source), items);
+    const hasFamily = family.items.size > 0;
     const digests = storedOptionDigests(source);
     const withOptions = (family.byValues.get(valuesKey(digests)) ?? [])
       .filter((member) => areSameOptions(digests, member.options))
@@ -85,14 +105,14 @@ export class OptionMatcher {
     const fitsSku = (item: ItemRow): boolean =>
       withOptions.includes(item) ||
       (isCalled(item, name) && (!family.items.has(item) || hasOptionsOf(given, item)));
-    const namesOtherItem = byName ? byName !== bySku : options.length === 0 && family.items.size > 0;
+    const namesOtherItem = byName ? byName !== bySku : options.length === 0 && hasFamily;
     if (bySku && namesOtherItem && !fitsSku(bySku)) return skuTakenProblem(bySku);
     let item = bySku ?? byName;
 
-    const namesake = item || given.product || family.items.size > 0 ? undefined : outsideFamily(name);
+    const namesake = item || given.product || hasFamily ? undefined : outsideFamily(name);
     if (namesake && !hasCode && !hasOtherSku(namesake, given)) {
       const labels = { same: "It is that item", other: "It is another variant" };
-      const answer = this.#questions.ask("options", given.line, labels, () => {
+      const answer = questions.ask("options", given.line, labels, () => {
         return finding.ambiguousItem`The row has the options ${{ options: optionsLabel(options) }}, and those of the existing ${{ item: namesake.name }} are not known. Is the row about that item?`;
       });
       if (answer === undefined) return "waits";
@@ -101,9 +121,9 @@ export class OptionMatcher {
 
     const withSource = (row: ItemFileRow): MatchOutcome => {
       const stored = item && items.sourceOf(item);
-      const isFree = !items.withSource(source) && !this.#storedSources.has(sourceKey(source));
+      const isFree = !items.withSource(source) && !storedSources.has(sourceKey(source));
       if (hasCode || !isFree || (stored && stored.system !== genericTableSystem)) return { row, item };
-      this.#storedSources.add(sourceKey(source));
+      storedSources.add(sourceKey(source));
       return { row, item, source };
     };
     if (item !== undefined) {
@@ -124,30 +144,11 @@ export class OptionMatcher {
     }
     if (given.product) return { row: hasId ? { ...given, ...names } : given, item };
     const isNameTaken = items.withName(given.name) !== undefined;
-    if (options.length > 0 && withOptions.length === 0 && (family.items.size > 0 || isNameTaken))
+    if (options.length > 0 && withOptions.length === 0 && (hasFamily || isNameTaken))
       return { row: { ...given, ...names, options }, item };
-    const standsBesideVariants =
-      family.items.size > 0 && options.length === 0 && !identity.possibleProductRow;
-    if (!given.sku && (isNameTaken || standsBesideVariants))
+    const isBesideVariants = hasFamily && options.length === 0 && !identity.possibleProductRow;
+    if (!given.sku && (isNameTaken || isBesideVariants))
       return finding.ambiguousItem`The market has ${{ item: name }} in variants with options such as a size, and the row does not say which variant it means. Add its options. If it is another item, give it another name; if it is the whole product, delete it.`;
     return withSource(isNameTaken ? { ...given, name: appendCodeToName(name, given.sku ?? "") } : given);
-  }
-
-  /** `plainItems` are the items without a product that earlier rows of this name have added. */
-  #family(product: string | undefined, plainItems: readonly ItemRow[], items: CandidateItems): Family {
-    const families = this.#families.get(items) ?? new Map<string, Family>();
-    this.#families.set(items, families);
-    const key = `${product} ${plainItems[0]?.id}`;
-    const known = families.get(key);
-    if (known !== undefined) return known;
-    const all = new Set([...items.variantsOf(product), ...plainItems]);
-    const members = Array.from(all, (item) => {
-      const own = item.links?.product?.options ?? [];
-      const source = own.length === 0 ? items.sourceOf(item, genericTableSystem) : undefined;
-      return { item, options: source ? storedOptionDigests(source) : optionDigests(own) };
-    });
-    const family = { items: all, byValues: Map.groupBy(members, ({ options }) => valuesKey(options)) };
-    families.set(key, family);
-    return family;
-  }
+  };
 }

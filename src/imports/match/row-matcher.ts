@@ -5,15 +5,14 @@
 
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
-import { Finding, finding, phrase } from "../findings/finding.ts";
-import { isReceiveOrCount, type Job } from "../findings/job.ts";
-import { quoteCellText } from "../findings/quote-cell-text.ts";
+import { Finding, finding, phrase, quoteCellText } from "../findings/finding.ts";
+import { changesOnlyStock, type Job } from "../findings/job.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
-import { buildOptionColumnsIdentity } from "../interpret/table-variant.ts";
+import { buildOptionColumnsIdentity } from "../interpret/item-source.ts";
 import type { CandidateItems } from "./candidate-items.ts";
 import { matchByKeys } from "./key-match.ts";
-import { OptionMatcher } from "./option-matcher.ts";
+import { createOptionMatcher } from "./option-matcher.ts";
 import {
   hasOptionsOf,
   isCalled,
@@ -24,69 +23,53 @@ import {
   statedOptionsOf,
 } from "./row-match.ts";
 import type { RowQuestions } from "./row-questions.ts";
-import { ShopMatcher } from "./shop-matcher.ts";
+import { createShopMatcher } from "./shop-matcher.ts";
 
-/** Matches the rows of one file. */
-export class RowMatcher {
-  readonly shop: ShopMatcher;
-  readonly #byOptions: OptionMatcher;
-  readonly #questions: RowQuestions;
-  readonly #isShopExport: boolean;
-  readonly #job: Job;
-  readonly #market: string;
+/** Returns the matcher for the rows of one file. `market` is the id that marks this market's exports. */
+export function createRowMatcher(file: ItemFile, job: Job, market: string, questions: RowQuestions) {
+  const shop = createShopMatcher(file, questions);
+  const matchByOptions = createOptionMatcher(questions);
   /** By item id, the options of the first row that has the item's sku, but not its options. */
-  readonly #foreignOptions = new Map<number, string>();
+  const foreignOptions = new Map<number, string>();
 
-  /** `market` is the id that marks this market's exports. */
-  constructor(file: ItemFile, job: Job, market: string, questions: RowQuestions) {
-    this.shop = new ShopMatcher(file, questions);
-    this.#byOptions = new OptionMatcher(questions);
-    this.#questions = questions;
-    this.#isShopExport = file.shop !== undefined;
-    this.#job = job;
-    this.#market = market;
-  }
-
-  match(row: ItemFileRow, items: CandidateItems): MatchOutcome {
-    const chosen =
-      this.#chooseVariant(row, items) ??
-      (isReceiveOrCount(this.#job) ? this.#chooseCell(row, items) : undefined);
+  function match(row: ItemFileRow, items: CandidateItems): MatchOutcome {
+    const chosen = chooseVariant(row, items) ?? (changesOnlyStock(job) ? chooseCell(row, items) : undefined);
     if (chosen === "waits") return chosen;
     if (chosen !== undefined) {
       // Some of these cells describe another item, so none is written to this one.
       const { name: _name, sku: _sku, product: _product, options: _options, exported: _id, ...values } = row;
       return { row: values, item: chosen };
     }
-    const match = this.#matchByIdentity(row, items);
+    const match = matchByIdentity(row, items);
     if (match instanceof Finding || typeof match === "string") return match;
     return spoiledSkuProblem(match, items) ?? match;
   }
 
-  #matchByIdentity(row: ItemFileRow, items: CandidateItems): MatchOutcome {
+  function matchByIdentity(row: ItemFileRow, items: CandidateItems): MatchOutcome {
     const { name, product, options = [], shopExportIdentity, optionColumnsIdentity } = row;
-    if (shopExportIdentity) return this.shop.match(row, shopExportIdentity, items);
+    if (shopExportIdentity) return shop.match(row, shopExportIdentity, items);
     // A row under `product,options` that has no name of its own is known by these two cells.
     const isNamedAfterProduct =
       product && options.length > 0 && name === variantName(product, optionsLabel(options));
     const identity =
-      isNamedAfterProduct && !row.exported && !this.#isShopExport
+      isNamedAfterProduct && !row.exported && !file.shop
         ? (optionColumnsIdentity ?? buildOptionColumnsIdentity(product, options, ""))
         : optionColumnsIdentity;
-    return identity ? this.#byOptions.match(row, identity, items) : matchByKeys(row, items, this.#market);
+    return identity ? matchByOptions(row, identity, items) : matchByKeys(row, items, market);
   }
 
   /** Handles a row whose options contradict its sku, such as size L with the sku of size M. */
-  #chooseVariant(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
+  function chooseVariant(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
     const options = optionsLabel(statedOptionsOf(row));
     const item = items.withSku(row.sku);
     if (options === "" || item === undefined || hasOptionsOf(row, item)) return undefined;
     const [variant, second] = items.variantsOf(productNameOf(item)).filter((one) => hasOptionsOf(row, one));
     // A supplier may write `Medium` for the market's `M`. That is in doubt only if another row of this sku disagrees.
-    const earlier = this.#foreignOptions.get(item.id) ?? options;
-    this.#foreignOptions.set(item.id, earlier);
+    const earlier = foreignOptions.get(item.id) ?? options;
+    foreignOptions.set(item.id, earlier);
     if (variant === undefined && isSameName(earlier, options)) return undefined;
     const labels = { sku: "The sku decides", ...(variant && !second && { options: "The options decide" }) };
-    const answer = this.#questions.ask<string>("variant", row.line, labels, () => {
+    const answer = questions.ask<string>("variant", row.line, labels, () => {
       const end = variant
         ? phrase`mean ${{ otherItem: variant.name }}`
         : phrase`differ from its earlier row's ${{ earlier }}`;
@@ -100,7 +83,7 @@ export class RowMatcher {
    * In a delivery or a count, every code, name and description (`labels`) may name the item. A cell that names none is
    * ignored, because suppliers have their own, unless the row's sku and name both name none.
    */
-  #chooseCell(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
+  function chooseCell(row: ItemFileRow, items: CandidateItems): ItemRow | "waits" | undefined {
     const { sku, name, labels = [] } = row;
     const isUnknown = statedOptionsOf(row).length === 0 && !items.withSku(sku) && !items.withName(name);
     const named = new Map<string, ItemRow | undefined>();
@@ -117,7 +100,7 @@ export class RowMatcher {
       return isUnknown && sku === undefined && !row.shopExportIdentity ? items.withSku(name) : undefined;
     const headings = [...named.keys()];
     const choices = Object.fromEntries(headings.map((heading) => [heading, heading]));
-    const answer = this.#questions.ask("item", row.line, choices, () => {
+    const answer = questions.ask("item", row.line, choices, () => {
       const names = Array.from(named.values(), (item) => item?.name ?? "");
       const cells = headings.map(
         (heading, i) =>
@@ -128,6 +111,8 @@ export class RowMatcher {
     });
     return answer === undefined ? "waits" : named.get(answer);
   }
+
+  return { ...shop, match };
 }
 
 /** Refuses a row that matches no item, if an item has its code in another form. */

@@ -10,8 +10,7 @@
 
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
-import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import type { ShopExportIdentity } from "../interpret/columns/row-identity.ts";
+import type { ItemFileRow, ShopExportIdentity } from "../interpret/columns/item-row.ts";
 import type { CandidateItems } from "./candidate-items.ts";
 import { isSameName, productNameOf, type RowMatch } from "./row-match.ts";
 
@@ -37,39 +36,29 @@ export class ShopNames {
         ? product === plainNames.product
         : isSameName(row.name, plainNames.name);
     const plainName = mayBePlain && !/^\d+$/.test(plainNames.name) ? plainNames.name : undefined;
-    const name =
-      [plainName, row.fallbackNames?.name].find(
-        (one) => one && !items.withName(one) && !this.#addedNames.has(nameKey(one)),
-      ) ?? namesWithId.name;
+    const isFree = (one: string | undefined) =>
+      one && !items.withName(one) && !this.#addedNames.has(nameKey(one));
+    const name = [plainName, row.fallbackNames?.name].find(isFree) ?? namesWithId.name;
     this.#addedNames.add(nameKey(name));
     return name;
   }
 
   /** The name is chosen once for all rows of a product. `item` is the row's item, if it has one. */
-  nameProduct(
-    { row, identity, items }: ShopRow,
-    item: ItemRow | undefined,
-    hasFormerSource: boolean,
-  ): string {
+  nameProduct(search: ShopRow, item: ItemRow | undefined, hasFormerSource: boolean): string {
+    const { row, identity, items } = search;
     const { source, plainNames, namesWithId } = identity;
     const chosen = this.#productsByHandle.get(source.handle);
     if (chosen !== undefined) return chosen;
     // Renaming a product in the shop may change its handle. The market then has the variants under the former one.
     const former = item && hasFormerSource ? items.sourceOf(item, source.system) : undefined;
-    const variants = [
-      item ?? [],
-      items.withHandleOf(source),
-      former ? items.withHandleOf(former) : [],
-    ].flat();
+    const variants = [item ?? [], ...[source, former ?? []].flat().map(items.withHandleOf)].flat();
     const current = variants.map(productNameOf).find(Boolean);
     const [plainName = "", nameWithId = ""] = [plainNames.product, namesWithId.product];
     // Two products of a shop must not share a name, because their items would then share purchase limits.
+    const isOfOtherProduct = (one: ItemRow) => !variants.includes(one) && items.sourceOf(one, source.system);
     const isTaken =
       this.#takenProducts.has(nameKey(plainName)) ||
-      (!isSameName(current, plainName) &&
-        items
-          .variantsOf(plainName)
-          .some((one) => !variants.includes(one) && items.sourceOf(one, source.system)));
+      (!isSameName(current, plainName) && items.variantsOf(plainName).some(isOfOtherProduct));
     const product = isTaken || items.variantsOf(nameWithId).length > 0 ? nameWithId : plainName;
     this.#productsByHandle.set(source.handle, product);
     this.#takenProducts.add(nameKey(product));
@@ -77,11 +66,8 @@ export class ShopNames {
     for (const variant of variants.filter((one) => productNameOf(one) === current)) {
       const stored = items.sourceOf(variant, source.system);
       const moved = stored && { ...stored, handle: source.handle };
-      const edit = { row: { line: row.line, product }, item: variant };
-      this.movedVariants.set(
-        variant.id,
-        moved && !items.withSource(moved) ? { ...edit, source: moved } : edit,
-      );
+      const free = moved && !items.withSource(moved) ? moved : undefined;
+      this.movedVariants.set(variant.id, { row: { line: row.line, product }, item: variant, source: free });
     }
     return product;
   }

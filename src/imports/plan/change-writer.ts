@@ -3,79 +3,73 @@
 import { setImmediate } from "node:timers/promises";
 import { type ImportRow, importRow } from "../../features/imports/import-rows.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
-import { Finding } from "../findings/finding.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { ComponentsRequest } from "../../market/items/item-links.ts";
+import { Finding, finding } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
-import type { MarketLookup } from "../match/market-lookup.ts";
-import { BundleComponents } from "./bundle-components.ts";
+import { nameKey } from "../interpret/columns/exported-item.ts";
+import type { MarketLookup } from "../match/candidate-items.ts";
 import type { ItemChange, ItemEdit } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 
-export class ChangeWriter {
-  readonly parts: Uint8Array[] = [];
-  readonly #components = new BundleComponents();
+export function createChangeWriter(market: MarketLookup, { locations, findings }: PlanContext) {
+  const parts: Uint8Array[] = [];
+  const components = new BundleComponents();
+  const unwritten: ItemChange[] = [];
   /** A bundle's components must exist first, so it waits for the end if a later row may add one. */
-  readonly #waitingBundles: ItemChange[] = [];
+  const waitingBundles: ItemChange[] = [];
   /** A part ends with the change that crosses `partBytes`, so the buffer has some room beyond that. */
-  readonly #currentPart = new ByteWriter(importLimits.partBytes + 1_024);
-  readonly #market: MarketLookup;
-  readonly #context: PlanContext;
-  #rowsWritten = 0;
-  #locationsWritten = 0;
+  const currentPart = new ByteWriter(importLimits.partBytes + 1_024);
+  let [rowsWritten, locationsWritten] = [0, 0];
 
-  constructor(market: MarketLookup, context: PlanContext) {
-    this.#market = market;
-    this.#context = context;
-  }
-
-  /** Writes the locations that the file has added so far, and then a batch of changes, which may refer to them. */
-  async write(changes: readonly ItemChange[]): Promise<void> {
-    const { added } = this.#context.locations;
-    for (const location of added.slice(this.#locationsWritten))
-      this.#encode({ kind: "add-location", ...location });
-    this.#locationsWritten = added.length;
-    await this.#components.lookUp(changes, this.#market);
+  /** Writes the locations that the file has added so far, and then the added changes, which may refer to them. */
+  async function flush(): Promise<void> {
+    for (const added of locations.added.slice(locationsWritten)) encode({ kind: "add-location", ...added });
+    locationsWritten = locations.added.length;
+    const changes = unwritten.splice(0);
+    await components.lookUp(changes, market);
     for (const change of changes) {
-      if (this.#components.areKnown(change)) this.#writeChange(change);
-      else this.#waitingBundles.push(change);
-      this.#components.remember(change);
+      if (components.areKnown(change)) writeChange(change);
+      else waitingBundles.push(change);
+      components.remember(change);
     }
   }
 
-  async finish(): Promise<void> {
-    for (const [i, change] of this.#waitingBundles.entries()) {
+  async function finish(): Promise<void> {
+    await flush();
+    for (const [i, change] of waitingBundles.entries()) {
       if ((i + 1) % importLimits.rowsPerBatch === 0) await setImmediate();
-      this.#writeChange(change);
+      writeChange(change);
     }
-    if (this.#currentPart.length > 0) this.parts.push(this.#currentPart.finish());
+    if (currentPart.length > 0) parts.push(currentPart.finish());
   }
 
-  #writeChange(change: ItemChange): void {
+  function writeChange(change: ItemChange): void {
     const { line, links, source } = change;
     const { product } = links;
-    const uses = links.uses && this.#components.resolve(change);
-    if (uses instanceof Finding) return this.#context.findings.add(uses.at(line));
+    const uses = links.uses && components.resolve(change);
+    if (uses instanceof Finding) return findings.add(uses.at(line));
     if (change.kind === "added") {
       const item = { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) };
-      return this.#encode({ kind: "add-item", ...(source && { source }), item });
+      return encode({ kind: "add-item", ...(source && { source }), item });
     }
-    return this.#encode({
+    return encode({
       kind: "edit-item",
       item: { kind: "id", id: change.item.id },
-      ...withMove(change.edit, this.#context.locations.notForSaleNames),
+      ...withMove(change.edit, locations.notForSaleNames),
       ...(product !== undefined && { product }),
       ...(uses && { uses }),
       ...(source && { source }),
     });
   }
 
-  #encode(row: ImportRow): void {
-    importRow.write(this.#currentPart, row);
-    if (
-      ++this.#rowsWritten % importLimits.partRows === 0 ||
-      this.#currentPart.length >= importLimits.partBytes
-    )
-      this.parts.push(this.#currentPart.finish());
+  function encode(row: ImportRow): void {
+    importRow.write(currentPart, row);
+    if (++rowsWritten % importLimits.partRows === 0 || currentPart.length >= importLimits.partBytes)
+      parts.push(currentPart.finish());
   }
+
+  return { parts, add: (change: ItemChange) => unwritten.push(change), flush, finish };
 }
 
 /**
@@ -90,4 +84,63 @@ function withMove(edit: ItemEdit, notForSaleLocations: ReadonlySet<string>): Ite
   const arriving = increases.reduce((sum, stock) => sum + stock.delta, 0);
   const moved = Math.min(-delta, arriving);
   return moved > 0 ? { ...edit, delta: delta + moved, moved } : edit;
+}
+
+/** It has no id yet if this import adds it. */
+interface Component {
+  readonly id?: ItemId;
+  readonly name: string;
+  readonly hasUses: boolean;
+}
+
+/** Finds the items that the imported bundles name in their `uses`, in the market or among the file's rows. */
+class BundleComponents {
+  /** `undefined` says that the market has no item of that name. */
+  readonly #byName = new Map<string, Component | undefined>();
+  /** The existing items that the import turns into bundles, and into components. No item may be both. */
+  readonly #bundleIds = new Set<ItemId>();
+  readonly #componentIds = new Set<ItemId>();
+
+  async lookUp(changes: readonly ItemChange[], market: MarketLookup): Promise<void> {
+    const used = new Set(changes.flatMap(({ links }) => links.uses?.map(({ name }) => name) ?? []));
+    const names = [...used].filter((name) => !this.#byName.has(nameKey(name)));
+    if (names.length === 0) return;
+    for (const name of names) this.#byName.set(nameKey(name), undefined);
+    for (const { id, name, links } of await market.items({ ids: [], names, skus: [] }))
+      this.#byName.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
+  }
+
+  /** Remembers an added or renamed item, which the market does not know by that name yet. */
+  remember(change: ItemChange): void {
+    const name = change.kind === "added" ? change.item.name : change.edit.texts?.name;
+    if (name === undefined) return;
+    const component =
+      change.kind === "added"
+        ? { name, hasUses: Boolean(change.links.uses?.length) }
+        : { id: change.item.id, name, hasUses: change.item.links?.uses !== undefined };
+    this.#byName.set(nameKey(name), component);
+  }
+
+  areKnown({ links: { uses = [] } }: ItemChange): boolean {
+    return uses.every(({ name }) => this.#byName.get(nameKey(name)) !== undefined);
+  }
+
+  resolve(change: ItemChange): ComponentsRequest | Finding {
+    const bundleId = change.kind === "added" ? undefined : change.item.id;
+    const resolved: ComponentsRequest[number][] = [];
+    for (const { name, units } of change.links.uses ?? []) {
+      if (bundleId !== undefined) this.#bundleIds.add(bundleId);
+      const component = this.#byName.get(nameKey(name));
+      if (component === undefined)
+        return finding.invalidLink`The row uses ${{ name }}, but neither the market nor a valid row of the file has such an item. Correct the name or that item's row, or add a row for it.`;
+      const { id } = component;
+      if (component.hasUses || (id !== undefined && this.#bundleIds.has(id)))
+        return finding.invalidLink`${{ item: component.name }} cannot be used as a component, because it uses other items itself. List those items in the uses column instead.`;
+      if (bundleId !== undefined && this.#componentIds.has(bundleId))
+        return finding.invalidLink`This item cannot use other items, because an earlier row makes it a component of a bundle, and bundles cannot be nested. List these items in that row's uses column instead.`;
+      if (id !== undefined) this.#componentIds.add(id);
+      resolved.push({ item: id ? { kind: "id", id } : { kind: "name", name: component.name }, units });
+    }
+    return resolved;
+  }
 }

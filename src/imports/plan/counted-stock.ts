@@ -9,36 +9,21 @@ import { defaultLocation, onHand, stockAt, stockByLocation } from "../../market/
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
-import { type ItemFileRow, lacksLocation, rowQuantities } from "../interpret/columns/item-row.ts";
+import type { ItemFileRow, RowStock } from "../interpret/columns/item-row.ts";
 import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
 import type { StockDelta } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 import { describeStock } from "./stock-limits.ts";
 
 /** One quantity of a row. */
-export interface Count {
+export interface Count extends RowStock {
   readonly line: number;
-  readonly location: string;
-  readonly quantity: number;
-  /** Whether the location is `default` only because the row names none. */
-  readonly lacksLocation: boolean;
   /** A shelf within the location. Empty if the row names none. */
   readonly bin: string;
-  /** The sold but unshipped units that the exporting shop has deducted from `quantity`. */
-  readonly deductedByShop: number;
-  readonly onHandAtExport: number | undefined;
 }
 
-export const countsOf = (row: ItemFileRow): Count[] =>
-  rowQuantities(row).map(({ location, quantity }) => ({
-    line: row.line,
-    location,
-    quantity,
-    lacksLocation: location === defaultLocation && lacksLocation(row),
-    bin: row.bin ?? "",
-    deductedByShop: row.unitsDeductedByShop?.find((at) => at.location === location)?.quantity ?? 0,
-    onHandAtExport: row.onHandAtExport?.find((at) => at.location === location)?.quantity,
-  }));
+export const countsOf = ({ stocks = [], line, bin = "" }: ItemFileRow): Count[] =>
+  stocks.map((stock) => ({ ...stock, line, bin }));
 
 export const isOwnCountSheet = ({ file }: PlanContext): boolean =>
   file.columns.has("location") && isCountSheet(file.table.header.headings);
@@ -58,7 +43,7 @@ export function countedDeltas(
   context: PlanContext,
 ): StockDelta[] | Finding | undefined {
   if (waitsForLocation(item, counts, context)) return undefined;
-  const deltas = uncountedDeltas(item, counts, context);
+  const deltas: StockDelta[] | Finding = uncountedDeltas(item, counts, context);
   if (deltas instanceof Finding) return deltas;
   for (const count of counts.filter((one) => isCurrent(one, item, context))) {
     const delta = deltaToReach(count, item, context);
@@ -114,11 +99,7 @@ function waitsForLocation(item: ItemRow, counts: readonly Count[], context: Plan
 }
 
 /** Empties `default` if a shop lists the item's entire stock by store. Warns of any other units that the count omits. */
-function uncountedDeltas(
-  item: ItemRow,
-  counts: readonly Count[],
-  { file }: PlanContext,
-): StockDelta[] | Finding {
+function uncountedDeltas(item: ItemRow, counts: readonly Count[], { file }: PlanContext) {
   const [first] = counts;
   if (first === undefined) return [];
   const warn = (warning: Finding): void => file.rowWarnings.add(first.line, warning);
@@ -141,7 +122,7 @@ function deltaToReach(count: Count, item: ItemRow, context: PlanContext): number
   const stock = stockAt(item, location);
   const reserved = onHand(stock) - stock.quantity;
   // The exporting shop may have deducted units that this market has committed too. They must not be deducted twice.
-  const counted = quantity + Math.min(count.deductedByShop, stock.committed ?? 0);
+  const counted = quantity + Math.min(count.deductedByShop ?? 0, stock.committed ?? 0);
   if (reserved === 0 && counted === quantity) return quantity - stock.quantity;
   const spelling = file.perLocationColumns.find(({ name }) => locations.find(name)?.name === location)?.name;
   const meaning = file.quantityMeaningAt(spelling ?? location);

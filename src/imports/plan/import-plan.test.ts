@@ -5,10 +5,10 @@ import { itemId, position } from "../../lib/units.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { importLimits } from "../findings/limits.ts";
 import { formatExportedCell } from "../interpret/columns/exported-item.ts";
-import { openItemFile } from "../interpret/open-item-file.ts";
+import { openItemFile } from "../interpret/item-file.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
 import { lookupWithoutSources } from "../match/market-lookup.test-support.ts";
-import { ImportPlan } from "./import-plan.ts";
+import { type ImportPlan, planChanges } from "./import-plan.ts";
 
 const items = ["A", "B"].map(
   (name, i): ItemRow => ({
@@ -29,13 +29,8 @@ async function planImport(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2, job: testJob() });
   assert.ok(!Array.isArray(file));
   const options = { job: testJob(), market: "here", maxStock: 100, decimals: 2, itemsMax, areItemsNew: true };
-  const made = new ImportPlan(
-    file,
-    options,
-    lookupWithoutSources(async () => [...items]),
-  );
-  await made.compare();
-  return made;
+  const lookup = lookupWithoutSources(async () => [...items]);
+  return await planChanges(file, options, lookup);
 }
 
 test("an import plan reports two rows that would give two items the same name or sku", async () => {
@@ -68,17 +63,17 @@ test("the import warns when a price drops to 0", async () => {
 
 test("an import's parts have few rows, however short the rows are", async () => {
   const rows = Array.from({ length: 1_100 }, (_, i) => `N${i},1`);
-  const { writer } = await planImport(`name,price\n${rows.join("\n")}\n`, 2_000);
+  const { parts } = await planImport(`name,price\n${rows.join("\n")}\n`, 2_000);
   assert.deepEqual(
-    writer.parts.map((part) => [...decodeImportRows(part)].length),
+    parts.map((part) => [...decodeImportRows(part)].length),
     [250, 250, 250, 250, 100],
   );
 });
 
 test('an import reads `=""` as an empty cell, in every column', async () => {
   const outcome = async (text: string) => {
-    const { findings, writer } = await planImport(text);
-    return { problems: findings.problems.map(({ words }) => words.message), parts: writer.parts };
+    const { findings, parts } = await planImport(text);
+    return { problems: findings.problems.map(({ words }) => words.message), parts };
   };
   const headings = "title,topic,sku,product,options,uses,quantity,currency,requiresShipping,as exported";
   // A new item, an existing one, and two rows that only a filled cell could tell apart.

@@ -6,9 +6,9 @@ import { Finding } from "../findings/finding.ts";
 import { FindingList } from "../findings/finding-list.ts";
 import { formatExportedCell, parseExportedCell } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { openItemFile } from "../interpret/open-item-file.ts";
+import { openItemFile } from "../interpret/item-file.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
-import { CandidateItems } from "../match/candidate-items.ts";
+import { type CandidateItems, indexCandidates } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
 import { matchByKeys } from "../match/key-match.ts";
 import { RowQuestions } from "../match/row-questions.ts";
@@ -17,6 +17,8 @@ import { planEdit } from "./item-comparison.ts";
 import { saleDatesProblem } from "./item-terms.ts";
 
 type RowComparison = ItemChange | Finding | undefined;
+
+const atDefault = (quantity: number) => [{ location: "default", quantity, lacksLocation: true } as const];
 
 const headings = "name,sku,description,retired,max per order,available from,unit";
 const file = await openItemFile(Buffer.from(`${headings}\nA,B,C,no,1,,g`), {
@@ -42,7 +44,7 @@ function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
     sku,
     description: title,
     priceMinor,
-    quantityAtDefault: quantity,
+    stocks: atDefault(quantity),
     exported,
     ...edits,
   };
@@ -76,7 +78,7 @@ const compareWithMarket = (
   market = "here",
   setStock = false,
 ): RowComparison =>
-  findItemAndCompare(row, new CandidateItems([{ ...cheese, ...now }, bread]), market, setStock);
+  findItemAndCompare(row, indexCandidates([{ ...cheese, ...now }, bread]), market, setStock);
 
 function editOrProblem(compared: RowComparison): unknown {
   if (compared instanceof Finding) return compared.words.message;
@@ -91,7 +93,7 @@ test("importing an exported row changes only the cells that the user edited, wha
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ priceMinor: 400 }), since)), {
     priceMinor: 400,
   });
-  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 15 }), since)), {
+  assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ stocks: atDefault(15) }), since)), {
     delta: 5,
   });
   assert.deepEqual(editOrProblem(compareWithMarket(exportedRow({ name: "Bergkäse" }))), {
@@ -116,7 +118,7 @@ test("an item's terms of sale, such as `maxPerOrder`, can be edited in an export
       exported,
       terms: { ...sent, ...changes },
     };
-    return editOrProblem(findItemAndCompare(row, new CandidateItems([item])));
+    return editOrProblem(findItemAndCompare(row, indexCandidates([item])));
   };
   assert.deepEqual(edited({}), {});
   assert.deepEqual(edited({ retired: "FALSCH", maxPerOrder: "6", unit: undefined }), {
@@ -153,13 +155,13 @@ test("an import refuses a row whose `availableFrom` is after its `availableUntil
 });
 
 test("importing an edited spreadsheet row a second time does not change the item again", () => {
-  const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantityAtDefault: 15 });
+  const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, stocks: atDefault(15) });
   const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
   assert.deepEqual(editOrProblem(compareWithMarket(row, now)), {});
 });
 
 test("a quantity edited in an exported file is not imported if the item's stock has been adjusted since the export", () => {
-  const row = exportedRow({ quantityAtDefault: 15 });
+  const row = exportedRow({ stocks: atDefault(15) });
   assert.deepEqual(editOrProblem(compareWithMarket(row, { quantity: 13, supplied: 17 })), {});
   assert.match(
     String(editOrProblem(compareWithMarket(row, { quantity: 30, supplied: 32 }))),
@@ -171,7 +173,7 @@ test("an import with `setStock` sets the available stock to the file's quantity 
   const counted = (quantity: number): unknown =>
     editOrProblem(
       compareWithMarket(
-        { line: 2, name: "Käse", quantityAtDefault: quantity },
+        { line: 2, name: "Käse", stocks: atDefault(quantity) },
         { quantity: 9, held: 3 },
         "here",
         true,
@@ -239,7 +241,7 @@ test("a file that is not a Bazaar export can give an item a sku, but cannot repl
     /has the sku "B", not "SUP-77"/,
   );
   const { sku: _, ...without } = bread;
-  const found = new CandidateItems([without]);
+  const found = indexCandidates([without]);
   assert.deepEqual(editOrProblem(findItemAndCompare({ line: 2, name: "Brot", sku: "SUP-77" }, found)), {
     texts: { sku: "SUP-77" },
   });
@@ -259,12 +261,12 @@ test("an edited row is refused if it takes another item's name or sku, or remove
 
 test("importing an edited export is refused if an item's stock would become negative or exceed the maximum", () => {
   assert.match(
-    String(editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 101 })))),
+    String(editOrProblem(compareWithMarket(exportedRow({ stocks: atDefault(101) })))),
     /100 at most/,
   );
   assert.match(
     String(
-      editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 1 }), { quantity: 3, volume: 9 })),
+      editOrProblem(compareWithMarket(exportedRow({ stocks: atDefault(1) }), { quantity: 3, volume: 9 })),
     ),
     /free stock of "Käse" is 3, so 9 cannot be removed/,
   );
@@ -272,7 +274,7 @@ test("importing an edited export is refused if an item's stock would become nega
 
 test("importing another market's export updates an existing item's price, but not its stock", () => {
   assert.deepEqual(
-    editOrProblem(compareWithMarket(exportedRow({ quantityAtDefault: 15, priceMinor: 1 }), {}, "elsewhere")),
+    editOrProblem(compareWithMarket(exportedRow({ stocks: atDefault(15), priceMinor: 1 }), {}, "elsewhere")),
     {
       priceMinor: 1,
     },

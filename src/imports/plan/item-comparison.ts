@@ -1,20 +1,20 @@
 /** Plans an edit: works out the item that a row adds, or what it changes in the item that it has matched. */
 
-import { stockAt } from "../../market/items/item-stock.ts";
+import { defaultLocation, netStockAdjustment, onHand, stockAt } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { replacesStock } from "../findings/job.ts";
-import { skipUnknown } from "../findings/remedies.ts";
+import { jobRemedy, skipUnknown, without } from "../findings/remedies.ts";
+import type { ExportedItem } from "../interpret/columns/exported-item.ts";
+import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
-import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { RowMatch } from "../match/row-match.ts";
 import { countedDeltas, countsOf } from "./counted-stock.ts";
-import { editedDeltas } from "./exported-stock.ts";
 import { changeOf, type ItemChange, type StockDelta, stockEdit } from "./item-change.ts";
 import { changedTerms, newItemTerms } from "./item-terms.ts";
 import { changedLinks } from "./link-comparison.ts";
 import type { PlanContext } from "./plan-context.ts";
-import { stockProblem } from "./stock-limits.ts";
+import { describeStock, stockProblem } from "./stock-limits.ts";
 import { changedPrice, changedTexts } from "./texts-and-price.ts";
 
 /** Returns the row's first problem if it has any, and undefined if it waits for the user's answer. */
@@ -26,7 +26,7 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
   if (priceMinor instanceof Finding) return priceMinor;
   const links = changedLinks(row, item?.links, columns);
   if (links instanceof Finding) return links;
-  const deltas = stockDeltas(row, item, context);
+  const deltas = stockDeltas({ row, item }, context);
   if (!Array.isArray(deltas)) return deltas;
   const problem = stockProblem(item, deltas, context);
   if (problem !== undefined) return problem;
@@ -52,13 +52,16 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
   }
   const terms = newItemTerms(row);
   if (terms instanceof Finding) return terms;
+  const stocks = deltas.filter((one) => one.location !== defaultLocation);
   const added = {
     name,
     ...texts,
     priceMinor,
-    quantity: row.quantityAtDefault ?? 0,
+    quantity: deltas.find((one) => one.location === defaultLocation)?.delta ?? 0,
     ...(Object.keys(terms).length > 0 && { terms }),
-    ...(row.stocksElsewhere && { stocks: row.stocksElsewhere }),
+    ...(stocks.length > 0 && {
+      stocks: stocks.map(({ location, delta }) => ({ location, quantity: delta })),
+    }),
     // A bundle without a quantity takes all its units from the items that it uses.
     ...(Boolean(links.uses?.length) && deltas.length === 0 && ({ hasNoStock: true } as const)),
   };
@@ -66,18 +69,14 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
 }
 
 export function unknownItemProblem(
-  { name = "", sku }: Pick<ItemFileRow, "name" | "sku">,
+  { name = "", sku }: Partial<ItemFileRow>,
   reason: string | Phrase,
 ): Finding {
   const item = sku === undefined ? { name } : phrase`with the sku ${{ sku }}`;
   return finding.unknownItem`There is no item ${item}, and ${reason} To skip such rows, say ${skipUnknown}.`;
 }
 
-function stockDeltas(
-  row: ItemFileRow,
-  item: ItemRow | undefined,
-  context: PlanContext,
-): StockDelta[] | Finding | undefined {
+function stockDeltas({ row, item }: RowMatch, context: PlanContext): StockDelta[] | Finding | undefined {
   if (item === undefined)
     return rowQuantities(row).map(({ location, quantity }) => ({ location, delta: quantity }));
   if (row.exported) return editedDeltas(row, row.exported, item, context);
@@ -91,3 +90,33 @@ export const keepsStock = (row: ItemFileRow, item: ItemRow, { job }: PlanContext
   !replacesStock(job) &&
   (rowQuantities(row).some(({ location, quantity }) => quantity !== stockAt(item, location).quantity) ||
     (row.locationsNotCarryingItem ?? []).some((location) => stockAt(item, location).quantity > 0));
+
+const appliedWarning = finding.stockMeaning`The edited quantity is not applied, because the stock has already been changed by the same amount since the export.`;
+const committedWarning = finding.stockMeaning`The quantity of an export is what can be bought. It must leave out the committed units on the shelf.`;
+
+/** Applies the edited quantities of Bazaar's own export as differences, so that the sales since the export are kept. */
+function editedDeltas(
+  row: ItemFileRow,
+  exported: ExportedItem,
+  item: ItemRow,
+  { job, file }: PlanContext,
+): StockDelta[] | Finding {
+  const deltas: StockDelta[] = [];
+  for (const { location, quantity } of rowQuantities(row)) {
+    const [atExport, stock] = [exported.stockAt(location), stockAt(item, location)];
+    const edited = quantity - atExport.quantity;
+    // An adjustment is a restock, an edit or a transfer. One that equals the edit is this file, imported before.
+    const since = edited === 0 ? 0 : netStockAdjustment(item, location) - atExport.netAdjustment;
+    if (since !== 0 && since !== edited)
+      return finding.outdatedExport`The stock of ${describeStock(item, location)} was changed since this file was exported: it was adjusted by ${{ since }}, not counting orders. Export again, and repeat the edit.`;
+    const delta = edited - since;
+    if (since !== 0) file.rowWarnings.add(row.line, appliedWarning);
+    if (delta > 0 && item.committed !== undefined) file.rowWarnings.add(row.line, committedWarning);
+    // A user who replaces the stock may have typed in the whole shelf. An unedited cell still has the free units.
+    const after = (edited === 0 ? stock.quantity : onHand(stock)) + delta;
+    if (replacesStock(job) && after > quantity)
+      return finding.countSurplus`${{ item: item.name }} ends with ${{ after }} units where the file has ${{ quantity }}, because only the edits of an export are applied, as differences. If you counted the shelf, empty the quantities that you did not count, and use ${jobRemedy("count")}. Otherwise import without ${without("setStock")}.`;
+    deltas.push({ location, delta });
+  }
+  return deltas;
+}

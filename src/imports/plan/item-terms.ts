@@ -5,7 +5,7 @@ import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../marke
 import { type TermName, termDeclarations, termNames } from "../../market/items/term-declarations.ts";
 import { newTextProblem, textProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { saysNoPattern, saysYesPattern } from "../cells/yes-no.ts";
+import { saysNoPattern, saysYesPattern } from "../cells/cell-text.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { comparableText } from "../interpret/columns/exported-item.ts";
 import type { ItemField } from "../interpret/columns/item-fields.ts";

@@ -16,7 +16,7 @@ import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
 import { Finding, finding } from "../findings/finding.ts";
 import { byInterface } from "../findings/remedies.ts";
 import { comparableText, nameKey } from "../interpret/columns/exported-item.ts";
-import { findFieldByName } from "../interpret/columns/heading-meaning.ts";
+import { findFieldByName } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
 import { type Columns, changedTerms, saleDatesProblem } from "./item-terms.ts";

@@ -31,47 +31,43 @@ const bundleWarning = finding.stockMeaning`Only the bundle's own stock rises, an
 export const hasCount = (row: ItemFileRow): boolean =>
   rowQuantities(row).length > 0 || row.locationsNotCarryingItem !== undefined;
 
-export class StockTally {
-  readonly #context: PlanContext;
-  readonly #items = new Map<number, TalliedItem>();
+export function createStockTally(context: PlanContext) {
+  const items = new Map<number, TalliedItem>();
   /** The rows' units of measure that differ from those of their items. */
-  readonly #otherUnits = new Set<string>();
-
-  constructor(context: PlanContext) {
-    this.#context = context;
-  }
+  const otherUnits = new Set<string>();
 
   /** A blank bin needs its item too, because a count must not cover only some of an item's bins. */
-  needsItem(row: ItemFileRow): boolean {
-    if (!this.#context.delivery) return hasCount(row) || hasBin(row);
+  function needsItem(row: ItemFileRow): boolean {
+    if (!context.delivery) return hasCount(row) || hasBin(row);
     return rowQuantities(row).some(({ quantity }) => quantity > 0);
   }
 
-  add(row: ItemFileRow, item: ItemRow): void {
+  function add(row: ItemFileRow, item: ItemRow): void {
     const { line, unitOfMeasure: unit } = row;
     const counts = countsOf(row);
-    const tallied = this.#items.get(item.id) ?? { line, item, counts, otherRows: [] };
-    if (this.#items.has(item.id)) tallied.counts.push(...counts);
-    else this.#items.set(item.id, tallied);
+    const tallied = items.get(item.id) ?? { line, item, counts, otherRows: [] };
+    if (items.has(item.id)) tallied.counts.push(...counts);
+    else items.set(item.id, tallied);
     if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
     if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
-    if (this.#otherUnits.size < listedUnitsMax) this.#otherUnits.add(unit);
-    this.#context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
-      return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...this.#otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
+    if (otherUnits.size < listedUnitsMax) otherUnits.add(unit);
+    context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
+      return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
     });
   }
 
   /** Yields each item's change or problem, or undefined if it has none yet. */
-  *changes(): Iterable<ItemChange | Finding | undefined> {
-    const context = this.#context;
-    for (const tallied of this.#items.values()) {
+  function* changes(): Iterable<ItemChange | Finding | undefined> {
+    for (const tallied of items.values()) {
       const { line, item } = tallied;
-      this.#items.delete(item.id);
+      items.delete(item.id);
       const deltas = context.delivery ? receivedDeltas(tallied, context) : talliedDeltas(tallied, context);
       if (deltas instanceof Finding) yield deltas.at(deltas.details.line ?? line);
       else yield deltas && changeOf(line, item, stockEdit(item, deltas));
     }
   }
+
+  return { needsItem, add, changes };
 }
 
 const byLocation = (counts: readonly Count[]) => Map.groupBy(counts, ({ location }) => location);

@@ -16,9 +16,10 @@ import { isCorruptedCode, isDateConvertedFrom, mayBeConvertedFrom } from "../cel
 import { type Finding, finding, phrase } from "../findings/finding.ts";
 import { byInterface } from "../findings/remedies.ts";
 import { comparableText, type TextField } from "../interpret/columns/exported-item.ts";
+import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
-import { columnRemedy } from "../interpret/columns/user-column-mapping.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
+import { normalizeHeading } from "../map/heading-key.ts";
 import { isCalled } from "../match/row-match.ts";
 
 /** Maps each text of an item, as the market calls it, to its field in a row. */
@@ -81,7 +82,8 @@ export function otherNameFinding(row: ItemFileRow, item: ItemRow, file: ItemFile
   if (name === undefined || name === item.name || exported || isCalled(item, name)) return undefined;
   if (isSameText(name.toUpperCase(), item.name.toUpperCase())) return undefined;
   const mismatch = phrase`${{ sku }} belongs to ${{ item: item.name }}, but the row calls it ${{ name }}.`;
-  return file.skusAreProductIds
+  const isDetected = !file.table.header.mapping.named.byField.has("sku");
+  return isDetected && /product ?id/.test(normalizeHeading(file.columns.get("sku") ?? ""))
     ? finding.skuConflict`The id ${mismatch} If the id column contains your skus, confirm that with ${columnRemedy("sku")}. Otherwise add ${columnRemedy("sku", "")} to match items by name.`
     : finding.uncertainMatch`The sku ${mismatch} The row is applied to that item, which keeps its name.`;
 }

@@ -18,8 +18,9 @@ import {
   stringEnum,
 } from "../../http/schemas/replies.ts";
 import { fileProblemSchema, fileRefusedError, fileWarningSchema } from "./finding-replies.ts";
-import { ItemImporter } from "./import-items.ts";
+import { importItems } from "./import-items.ts";
 import { importOptions } from "./import-parameters.ts";
+import { ImportSlot } from "./import-slot.ts";
 import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
 
 const previewedValue = (description: string) =>
@@ -130,7 +131,7 @@ const importSummarySchema = namedSchema(
 );
 
 export const api = featureApi({
-  start: (context) => new ItemImporter(context),
+  start: () => new ImportSlot(),
   routes: [
     route("POST /{items}/import", {
       summary:
@@ -141,7 +142,7 @@ export const api = featureApi({
       reply: data(importSummarySchema),
       errors: [fileRefusedError, "outcome-unknown", "internal"],
       refusalsOf: ["stage-import", "commit-import"],
-      handle: (call, imports: ItemImporter) => imports.import(call),
+      handle: (call, slot: ImportSlot) => importItems(call, slot),
     }),
   ],
   refusals: {

@@ -2,7 +2,7 @@
 
 import { foundSource } from "../../../features/imports/sources.ts";
 import { importLimits } from "../../../imports/findings/limits.ts";
-import type { MarketLookup } from "../../../imports/match/market-lookup.ts";
+import type { MarketLookup } from "../../../imports/match/candidate-items.ts";
 import type { Codec } from "../../../lib/codec.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";

@@ -1,4 +1,5 @@
 /** The law: the stock is what it was, plus the first file of each delivery's name, minus what was sold. */
+
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import fc from "fast-check";
@@ -105,8 +106,8 @@ test("a repetition is recognized after its items have changed, and says what was
 
 test("the digest of a delivery stays what markets have stored", () => {
   const tally = new DeliveryNote("A", undefined);
-  tally.addListedRow({ line: 2, sku: "007", quantityAtDefault: 2 });
-  tally.addListedRow({ line: 3, name: "Käse", stocksElsewhere: [{ location: "North", quantity: 1 }] });
+  tally.addListedRow({ line: 2, sku: "007", stocks: [{ location: "default", quantity: 2 }] });
+  tally.addListedRow({ line: 3, name: "Käse", stocks: [{ location: "North", quantity: 1 }] });
   assert.equal(formatHash(tally.deliveryToStore.contents), "2959014d44ae7183e1039cdffa6737ba");
 });
 

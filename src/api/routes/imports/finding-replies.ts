@@ -3,7 +3,7 @@
  * stops the import, and otherwise a *warning*. A *question* is a problem with `choices`.
  */
 
-import { type Finding, finding, type Phrase, phrase } from "../../../imports/findings/finding.ts";
+import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
 import { present } from "../../../lib/assert.ts";
 import { type ErrorKind, type Problem, problem } from "../../http/request/problem.ts";
 import { describe } from "../../http/schemas/reader.ts";
@@ -16,6 +16,8 @@ import {
   string,
   stringEnum,
 } from "../../http/schemas/replies.ts";
+
+const units = describe("The total number of units that Bazaar would then read from the file.", integer);
 
 const remedySchema = namedSchema(
   "Remedy",
@@ -30,7 +32,7 @@ const remedySchema = namedSchema(
         "What a person must choose or type. Append it to `value`.",
         stringEnum("heading", "location", "text"),
       ),
-      units: describe("The total number of units that Bazaar would then read from the file.", integer),
+      units,
     },
   ),
 );
@@ -56,7 +58,7 @@ const choiceSchema = reply(
     answer: describe("To pick this choice, send this value in the query parameter `answer`.", string),
     label: describe("A description of the choice, to show to a person.", string),
   },
-  { units: describe("The total number of units that Bazaar would then read from the file.", integer) },
+  { units },
 );
 
 const problemSchema = reply(
@@ -89,18 +91,14 @@ export const fileRefusedError: ErrorKind = {
 /** Keeps the refusal's reason and simple facts, so that the back office can word it as it does in its forms. */
 export function marketRefusalFinding({ reason, message, facts = {} }: Problem): Finding {
   const values = Object.entries(facts).filter(([, value]) => typeof value !== "object");
-  const sentence: Phrase = { ...phrase`${message}`, facts: { ...Object.fromEntries(values), reason } };
-  return finding.marketRefusal`${sentence}`;
+  return finding.marketRefusal`${{ ...phrase`${message}`, facts: { ...Object.fromEntries(values), reason } }}`;
 }
 
 /** Builds the `findingFields`. A choice is listed as a remedy too, because it changes the parameter `answer`. */
 function structuredFields({ code, details, words: { text, facts, remedies } }: Finding): object {
-  const answers = details.choices?.map(({ answer, ...shown }) => ({
-    parameter: "answer",
-    value: answer,
-    ...shown,
-  }));
-  return { code, text, facts, remedies: [...(answers ?? []), ...remedies] };
+  const { choices = [] } = details;
+  const answers = choices.map(({ answer, ...shown }) => ({ parameter: "answer", value: answer, ...shown }));
+  return { code, text, facts, remedies: [...answers, ...remedies] };
 }
 
 export function findingToProblemJson(found: Finding): object {

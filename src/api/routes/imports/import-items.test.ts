@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { decodeCommand } from "../../../app/schema.ts";
-import { ImportPlan } from "../../../imports/plan/import-plan.ts";
+import { FindingList } from "../../../imports/findings/finding-list.ts";
 import {
   type Answer,
   fetchAnswer,
@@ -193,9 +193,9 @@ test("an import gets 401 without the operator's token", async (t) => {
 });
 
 test("an exception during an import fails that request without ending the process", async (t) => {
-  const broken = t.mock.method(ImportPlan.prototype, "compare", () =>
-    Promise.reject(new RangeError("broken")),
-  );
+  const broken = t.mock.method(FindingList.prototype, "addUrgent", () => {
+    throw new RangeError("broken");
+  });
   assert.deepEqual(statusAndReason((await postImport("name,price\nE,1\n")).answer), [500, "internal"]);
   broken.mock.restore();
   assert.deepEqual(importCounts((await postImport("name,price\nE,1\n")).reply), [1, 0, 0]);

@@ -1,18 +1,19 @@
 /** Declares and checks the query parameters of imports. */
 
 import { similarRowModes } from "../../../features/imports/operation.ts";
+import { quoteCellText } from "../../../imports/findings/finding.ts";
 import type { Answers, Job } from "../../../imports/findings/job.ts";
-import { quoteCellText } from "../../../imports/findings/quote-cell-text.ts";
 import {
   columnOptionName,
   itemColumnFields,
   stockFields,
-} from "../../../imports/interpret/columns/user-column-mapping.ts";
+} from "../../../imports/interpret/columns/item-fields.ts";
 import { type FieldList, parseColumnAnswers } from "../../../imports/map/column-answers.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 
+const pairList = { type: "array", items: { type: "string", pattern: "=" } } as const;
 const withoutEffect = (habit: string) => parameter(`Has no effect. Bazaar always ${habit}.`, queryBoolean);
 
 /** The parameters about questions, which the import of parcels has too. */
@@ -20,9 +21,7 @@ export const questionParameters = {
   ask: withoutEffect("asks if a file leaves a doubt"),
   answer: repeatedParameter(
     "If Bazaar is unsure how to read a file, its reply lists `choices`. Send the file again with the `answer` of one choice, such as `hidden=skip`. You can repeat this parameter.",
-    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) =>
-      parseAnswers(values as string[]),
-    ),
+    field(pairList, (values) => parseAnswers(values as string[])),
   ),
 };
 
@@ -49,7 +48,7 @@ export const columnParameter = <Field extends string>(
 ) =>
   repeatedParameter(
     `Says what a column of the file is, by its heading or its number. \`${name}=${heading}\` reads the ${name} from that column, and \`${name}=4\` from the fourth. \`${name}=\` says that no column has it, and \`ignore=4\` that the fourth is not read. Repeat this parameter for each column.`,
-    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
+    field(pairList, (values) => {
       const answers = parseColumnAnswers(values as string[], fields);
       return typeof answers === "string" ? new Invalid(() => answers) : answers;
     }),
@@ -129,9 +128,10 @@ export function jobProblem(options: ImportOptions): string | undefined {
   const [unread] = [...column].flatMap(([name, columns]) =>
     name === "ignore" || stockFields.includes(name) || columns.length === 0 ? [] : name,
   );
-  if (unread === undefined) return undefined;
-  const fieldName = columnOptionName(unread);
-  return `column names the ${fieldName}, but a delivery or count changes only stock: leave it out`;
+  return (
+    unread &&
+    `column names the ${columnOptionName(unread)}, but a delivery or count changes only stock: leave it out`
+  );
 }
 
 export function jobOf({ job, delivery, setStock, answer = new Map() }: ImportOptions): Job {

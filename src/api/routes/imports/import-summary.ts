@@ -1,6 +1,6 @@
 /** Builds the reply to an import: how the file was read, what changed, and the warnings and problems. */
 
-import { columnOptionName } from "../../../imports/interpret/columns/user-column-mapping.ts";
+import { columnOptionName } from "../../../imports/interpret/columns/item-fields.ts";
 import { isOwnExport } from "../../../imports/interpret/table-header.ts";
 import type { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { findingToProblemJson, findingToWarningJson } from "./finding-replies.ts";

@@ -2,18 +2,18 @@
 
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import { type AddedDelivery, deliveriesTable } from "../../../features/imports/deliveries.ts";
-import { type Finding, finding, phrase } from "../../../imports/findings/finding.ts";
-import { isReceiveOrCount, unanswered } from "../../../imports/findings/job.ts";
-import type { ItemFile } from "../../../imports/interpret/item-file.ts";
-import type { ItemFileOptions } from "../../../imports/interpret/item-file-options.ts";
+import { type Finding, finding } from "../../../imports/findings/finding.ts";
+import { changesOnlyStock, unanswered } from "../../../imports/findings/job.ts";
 import {
+  type ItemFile,
   nameColumnQuestion,
   openItemFile,
   optionColumnsQuestion,
-} from "../../../imports/interpret/open-item-file.ts";
-import { ImportLocations, renamingAdvice } from "../../../imports/match/import-locations.ts";
+} from "../../../imports/interpret/item-file.ts";
+import type { ItemFileOptions } from "../../../imports/interpret/table-header.ts";
+import { ImportLocations } from "../../../imports/match/import-locations.ts";
 import { DeliveryNote, foldDeliveryName } from "../../../imports/plan/delivery-note.ts";
-import { ImportPlan } from "../../../imports/plan/import-plan.ts";
+import { type ImportPlan, planChanges } from "../../../imports/plan/import-plan.ts";
 import type { PlanOptions } from "../../../imports/plan/plan-context.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
@@ -37,15 +37,18 @@ export async function planImport(
 ): Promise<PlannedImport | Finding[]> {
   const { currency, digits: decimals } = context.renderer;
   const job = jobOf(options);
-  const { location, delivery: deliveryName, skipUnknown = false } = options;
+  const { delivery: deliveryName } = options;
   const tables = await TableReads.open(context);
   const lookup = createMarketLookup(tables);
 
   // 1. Check what the request says about locations.
-  const mayAddLocations = !isReceiveOrCount(job);
   const marketLocations = await tables.locations();
-  const locations = new ImportLocations(marketLocations, mayAddLocations);
-  const locationProblem = recordLocationAnswers(locations, options);
+  const locations = new ImportLocations(marketLocations, !changesOnlyStock(job));
+  const locationProblem = locations.recordAnswers(
+    options.newLocation,
+    options.sameLocation,
+    options.location,
+  );
   if (locationProblem !== undefined) return [locationProblem];
 
   // 2. Open the file: find its table, and decide what each column means.
@@ -68,57 +71,37 @@ export async function planImport(
   // 3. Match the rows to the market's items, and work out the changes.
   const delivery = deliveryName === undefined ? undefined : new DeliveryNote(deliveryName, earlierDelivery);
   const planOptions: PlanOptions = {
-    job,
+    ...fileOptions,
     areItemsNew: options.similar === "new",
-    skipUnknown,
-    decimals,
     delivery,
     // The import recognizes this market's own exports by the cluster's id.
     market: context.config.cluster,
     maxStock: context.maxQuantity,
     itemsMax: rulesOf(latestRules).itemsMax,
-    location,
   };
-  const plan = new ImportPlan(file, planOptions, lookup, locations);
-  await plan.compare();
+  const plan = await planChanges(file, planOptions, lookup, locations);
 
   // 4. Ask the questions that depend on the changes.
   if (plan.reliesOnNames) plan.findings.add(await optionColumnsQuestion(file));
   const lacksItems =
     plan.findings.problems[0]?.code === "unknown-item" && !Object.values(plan.totals).some(Boolean);
-  if (lacksItems && !isReceiveOrCount(job)) plan.findings.add(nameColumnQuestion(file));
+  if (lacksItems && !changesOnlyStock(job)) plan.findings.add(nameColumnQuestion(file));
   // Older replicas cannot answer the query.
   if (delivery && !earlierDelivery && hasRulesVersion(context.replicas.rules, safeDefaultsSince))
-    plan.findings.addUrgent(unanswered(job, [await repeatedDeliveryQuestion(tables, delivery)]));
+    plan.findings.addUrgent(unanswered(job, [await repetitionQuestion(tables, delivery)]));
   return { file, plan, locations, delivery };
 }
 
-/** Checks the request's parameters about locations, and records them in `locations`. */
-function recordLocationAnswers(locations: ImportLocations, options: ImportOptions): Finding | undefined {
-  const { newLocation, sameLocation, location } = options;
-  const answerProblem = locations.recordAnswers(newLocation, sameLocation);
-  if (answerProblem !== undefined) return answerProblem;
-  if (location !== undefined && locations.find(location) === undefined)
-    return locations.notFoundProblem(location, phrase` ${renamingAdvice(location)}`);
-  return undefined;
-}
-
 /** A note's name may be typed differently the second time, as in `Acme 142` and `Acme-142`. */
-async function repeatedDeliveryQuestion(
-  tables: TableReads,
-  delivery: DeliveryNote,
-): Promise<Finding | undefined> {
+async function repetitionQuestion(tables: TableReads, delivery: DeliveryNote): Promise<Finding | undefined> {
   for (const contents of delivery.digests) {
-    const [earlier] = await tables.readFeatureRows(
-      { kind: "recent-stock-delivery", contents },
-      deliveriesTable.row,
-    );
+    const query = { kind: "recent-stock-delivery", contents } as const;
+    const [earlier] = await tables.readFeatureRows(query, deliveriesTable.row);
     // Another request may just have added it under this very name, which the market then detects.
     if (earlier === undefined || earlier.foldedName === delivery.deliveryToStore.foldedName) continue;
     const addedAt = new Date(earlier.addedAt).toISOString();
-    return finding.repeatedDelivery`The same rows were received as ${{ delivery: earlier.name }} at ${{ addedAt }}. If this is that note again, its units are in stock already. Have they arrived a second time?`.with(
-      { choices: [{ answer: "delivery=new", label: "Yes, this is another delivery" }] },
-    );
+    const question = finding.repeatedDelivery`The same rows were received as ${{ delivery: earlier.name }} at ${{ addedAt }}. If this is that note again, its units are in stock already. Have they arrived a second time?`;
+    return question.asking("delivery", { new: "Yes, this is another delivery" });
   }
   return undefined;
 }

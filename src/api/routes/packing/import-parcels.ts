@@ -69,7 +69,6 @@ export async function importParcels(call: ImportCall, bytes: Uint8Array): Promis
     ),
     warnings: findings.warnings.map(findingToWarningJson),
     ...file.howRead,
-    columnTable: file.columnTable,
   };
   return respondData(http, JSON.stringify(summary), []);
 }

@@ -35,22 +35,16 @@ export type TextField = (typeof textFields)[number];
 type Field = TextField | TermName | LinkColumn;
 const fingerprintedFields: readonly Field[] = [...textFields, ...fixedSaleTermColumns, ...linkColumns];
 
-const isYesNoTerm = (term: TermName): boolean => ["flag", "setting"].includes(termDeclarations[term].kind);
-
 /** The pattern for one term's mark. The mark of a yes/no term is only its name, so `hidden=no` is invalid. */
-const markPattern = (term: TermName): string => (isYesNoTerm(term) ? term : `${term}(?:=\\w+)?`);
+const markPattern = (term: TermName): string =>
+  ["flag", "setting"].includes(termDeclarations[term].kind) ? term : `${term}(?:=\\w+)?`;
 
 /** Matches the marks at the start of a cell, each with its colon. They are the same in every version of the format. */
 const marksPattern = new RegExp(`^(?:(?:${optionalColumnTerms.map(markPattern).join("|")}):)*`);
 
-/**
- * Returns a term's mark. `termText` is the term's value as a cell shows it, such as "yes". A term without a value has
- * no mark, so an empty or absent `termText` is returned unchanged.
- */
-function termMark(term: string, termText: string | undefined): string | undefined {
-  if (!termText) return termText;
-  return termText === "yes" ? term : `${term}=${fingerprint(termText)}`;
-}
+/** Returns a term's mark. `text` is its value as a cell shows it, such as "yes". A term without a value has none. */
+const termMark = (term: string, text: string | undefined): string | undefined =>
+  text && (text === "yes" ? term : `${term}=${fingerprint(text)}`);
 
 export interface StockAtExport {
   /** The units that could be bought. */
@@ -69,37 +63,25 @@ export interface ExportedItem {
   had(field: Field, text: string | undefined): boolean;
 }
 
-const encoder = new TextEncoder();
-
 /** Normalises a text in the same way as an import does, before it is compared or hashed. */
 export const comparableText = (text: string): string => cleanName(text).normalize("NFC");
 
 /** Normalises an item or location name for lookups. Spellings that an import treats as one name get one key. */
 export const nameKey = (name: string): string => foldName(comparableText(name));
 
-function fingerprint(text: string | undefined): string {
-  return text === undefined ? "0" : hash128(encoder.encode(comparableText(text)))[0].toString(36);
-}
+const fingerprint = (text: string | undefined): string =>
+  text === undefined ? "0" : hash128(Buffer.from(comparableText(text)))[0].toString(36);
 
 /** Builds an item's `as exported` cell. `market` identifies the market. */
 export function formatExportedCell(item: ItemRow, market: string): string {
-  const marks = optionalColumnTerms.flatMap(
-    (term) => termMark(term, formatSaleTermCell(term, item.terms)) ?? [],
-  );
-  const { links, places: locationStocks } = item;
-  const { quantity } = stockAt(item);
+  const { id, priceMinor, terms, links, places: locationStocks } = item;
+  const marks = optionalColumnTerms.flatMap((term) => termMark(term, formatSaleTermCell(term, terms)) ?? []);
   const texts = [
     ...textFields.map((field) => item[field]),
-    ...fixedSaleTermColumns.map((column) => formatSaleTermCell(column, item.terms)),
+    ...fixedSaleTermColumns.map((column) => formatSaleTermCell(column, terms)),
   ];
-  const parts = [
-    fingerprint(market),
-    item.id,
-    item.priceMinor,
-    quantity,
-    netStockAdjustment(item),
-    ...texts.map(fingerprint),
-  ];
+  const numbers = [id, priceMinor, stockAt(item).quantity, netStockAdjustment(item)];
+  const parts = [fingerprint(market), ...numbers, ...texts.map(fingerprint)];
   if (links === undefined && locationStocks === undefined) return [...marks, "v1", ...parts].join(":");
   const linkFingerprints = linkColumns.map((column) => fingerprint(formatLinkCell(column, links)));
   const stocks = (locationStocks ?? []).map(
@@ -120,11 +102,11 @@ const locationStockPattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 /** Parses an `as exported` cell. Returns `undefined` if the cell is malformed, for example after an edit by hand. */
 export function parseExportedCell(cell: string): ExportedItem | undefined {
   const [marks = ""] = marksPattern.exec(cell) ?? [];
-  const [, version, marketFingerprint, id, priceMinor, quantity, netAdjustment, texts, locationStocks = ""] =
-    exportedCellPattern.exec(cell.slice(marks.length)) ?? [];
-  if (texts === undefined) return undefined;
-  if (![id, priceMinor, quantity, netAdjustment].every((number) => Number.isSafeInteger(Number(number))))
-    return undefined;
+  const match = exportedCellPattern.exec(cell.slice(marks.length));
+  const numbers = match?.slice(3, 7).map(Number) ?? [];
+  if (!match || !numbers.every(Number.isSafeInteger)) return undefined;
+  const [[, version, marketFingerprint], [texts = "", locationStocks = ""]] = [match, match.slice(7)];
+  const [id = 0, priceMinor = 0, quantity = 0, netAdjustment = 0] = numbers;
   const fingerprints = texts.split(":");
   const omittedFieldCount = version === "1" ? linkColumns.length : 0;
   if (fingerprints.length !== fingerprintedFields.length - omittedFieldCount) return undefined;
@@ -137,11 +119,11 @@ export function parseExportedCell(cell: string): ExportedItem | undefined {
   }
   return {
     isFrom: (market) => fingerprint(market) === marketFingerprint,
-    id: Number(id),
-    priceMinor: Number(priceMinor),
+    id,
+    priceMinor,
     stockAt: (location) =>
       location === defaultLocation
-        ? { quantity: Number(quantity), netAdjustment: Number(netAdjustment) }
+        ? { quantity, netAdjustment }
         : (stockByLocation.get(fingerprint(location)) ?? { quantity: 0, netAdjustment: 0 }),
     had(field, text) {
       if (optionalColumnTerms.includes(field as TermName)) {

@@ -1,8 +1,13 @@
 /**
  * The fields of an imported item, each with the headings that shop platforms and spreadsheets use for it. A *term*
  * is an optional setting of an item, such as `hidden` or `maxPerOrder`. Each term is a field.
+ * The parameter `column` names a field by any of its headings.
  */
+
 import { type TermName, termsWith } from "../../../market/items/term-declarations.ts";
+import type { Phrase } from "../../findings/finding.ts";
+import { answerRemedy, type ColumnAnswers, type FieldList } from "../../map/column-answers.ts";
+import { headingCharactersMax, normalizeHeading, remarkPattern } from "../../map/heading-key.ts";
 
 export type ItemField = TermName | keyof typeof headingLists;
 
@@ -61,32 +66,96 @@ const headingLists = {
   currency: "currency, währung, devise, moneda, valuta",
 } satisfies Record<TermName, string> & Record<string, string>;
 
-export const headingsOf = (field: ItemField): readonly string[] => headingLists[field].split(/,\s+/);
+const headingsOf = (field: ItemField): readonly string[] => headingLists[field].split(/,\s+/);
 
-export const allItemFields = Object.keys(headingLists) as readonly ItemField[];
+const allItemFields = Object.keys(headingLists) as readonly ItemField[];
 const canonicalHeadings = new Map(allItemFields.map((field) => [field, headingsOf(field)[0]]));
 
 /** The heading that exports and messages use for a field, such as `max per order`. */
 export const canonicalHeading = (field: ItemField): string => canonicalHeadings.get(field) ?? field;
 
-const splitWords = (...lines: readonly string[]): readonly string[] => lines.join(" ").split(" ");
-
 /**
  * Words that may appear beside a column's name without changing its meaning, as in `Current stock`. A heading with any
  * other word means something else, such as `Units on order`, `Cost price` or `Supplier code`.
  */
-export const headingQualifiers: Readonly<Partial<Record<ItemField, readonly string[]>>> = {
-  sku: splitWords("stock number no nr nummer"),
-  price: [
-    ...["per unit", "per item", "per piece"],
-    ...splitWords(
-      "regular normal regulärer régulier reguliere current each in",
-      "ex excl excluding excluded inc incl including included exkl inkl vat tax gst mwst ht ttc",
-    ),
-  ],
-  quantity: [
-    ...["on hand", "in hand", "in stock", "in warehouse", "number in", "number of", "no of"],
-    ...splitWords("current total count counted level physical warehouse lager aktueller disponible"),
-  ],
-  currency: splitWords("price code iso"),
+const headingQualifiers: Readonly<Partial<Record<ItemField, string>>> = {
+  sku: "stock, number, no, nr, nummer",
+  price: `per unit, per item, per piece, regular, normal, regulärer, régulier, reguliere, current, each, in, ex,
+    excl, excluding, excluded, inc, incl, including, included, exkl, inkl, vat, tax, gst, mwst, ht, ttc`,
+  quantity: `on hand, in hand, in stock, in warehouse, number in, number of, no of, current, total, count,
+    counted, level, physical, warehouse, lager, aktueller, disponible`,
+  currency: "price, code, iso",
 };
+
+/** Headings are compared without spaces, because some, such as `UNITSINSTOCK` and `Lagermenge`, have none. */
+const withoutSpaces = (text: string): string => text.replaceAll(" ", "");
+
+const fieldsByName: ReadonlyMap<string, ItemField> = new Map(
+  allItemFields.flatMap((field) => headingsOf(field).map((name) => [withoutSpaces(name), field] as const)),
+);
+
+/** Finds the item field that has this name or alias. */
+export const findFieldByName = (name: string): ItemField | undefined =>
+  fieldsByName.get(withoutSpaces(normalizeHeading(name)));
+
+const alternationPattern = (names: readonly string[]): string => `(?:${withoutSpaces(names.join("|"))})`;
+
+/**
+ * For each field that has `headingQualifiers`, builds a pattern that matches one of its names with qualifying words
+ * around it, as in `Current stock level`.
+ */
+function qualifiedHeadingPatterns(currency: string): readonly (readonly [ItemField, RegExp])[] {
+  return allItemFields.flatMap((field) => {
+    const qualifiers = headingQualifiers[field]?.split(/,\s+/);
+    if (qualifiers === undefined) return [];
+    const names = headingsOf(field);
+    // One name may qualify another, as in `Inventory Qty`.
+    const words = [...qualifiers, ...names.filter((name) => !name.includes(" "))];
+    // Allow at most four extra words. Without a limit the pattern could backtrack heavily, because names such as
+    // `stock` and `stock level` overlap.
+    const extraWords = `${alternationPattern(field === "price" ? [...words, currency.toLowerCase()] : words)}{0,4}`;
+    const optionalPrefix = "(?:products?|items?|articles?|variants?|artikel|produkt)?";
+    const pattern = new RegExp(`^${optionalPrefix}${extraWords}${alternationPattern(names)}${extraWords}$`);
+    return [[field, pattern] as const];
+  });
+}
+
+/**
+ * Returns a function that maps a heading to the item field that it names, in a market with this currency. A bracketed
+ * remark is ignored unless it is part of a known name: `Price (in cents)` is a known name, while `Unit price (EUR)` is
+ * read as `unit price`.
+ */
+export function createHeadingRecognizer(currency: string): (heading: string) => ItemField | undefined {
+  const patterns = qualifiedHeadingPatterns(currency);
+  return (heading) => {
+    if (heading === "" || heading.length > headingCharactersMax) return undefined;
+    const withoutRemarks = normalizeHeading(heading.replace(remarkPattern, " "));
+    const findQualified = () =>
+      patterns.find(([, pattern]) => pattern.test(withoutSpaces(withoutRemarks)))?.[0];
+    return findFieldByName(heading) ?? findFieldByName(withoutRemarks) ?? findQualified();
+  };
+}
+
+/** A *bin* is a shelf within a location. */
+export type ColumnField = ItemField | "bin";
+export type UserColumnMapping = ColumnAnswers<ColumnField>;
+
+/** Returns the field's name as it is typed on the command line, such as `max-per-order`. */
+export const columnOptionName = (field: ColumnField): string =>
+  field === "bin" ? field : canonicalHeading(field).replaceAll(" ", "-");
+
+export const itemColumnFields: FieldList<ColumnField> = {
+  all: [...allItemFields, "bin"],
+  repeatable: ["options", "bin"],
+  nameOf: columnOptionName,
+  find: (name) => (name === "bin" ? name : findFieldByName(name)),
+};
+
+/** All that a delivery or a count reads. The title and the unit only serve to check the row against its item. */
+export const stockFields: readonly ColumnField[] = [
+  ...(["name", "sku", "description", "product", "options"] as const),
+  ...(["quantity", "unit", "location", "bin"] as const),
+];
+
+export const columnRemedy = (field: ItemField, column?: string | number): Phrase =>
+  answerRemedy(columnOptionName(field), column);

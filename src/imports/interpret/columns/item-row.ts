@@ -1,20 +1,20 @@
 /** One row of a file of items: first as the texts of its cells, and then parsed. */
 
+import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import type { TermName } from "../../../market/items/term-declarations.ts";
 import type { Pair } from "../../cells/pair-list.ts";
 import type { Finding } from "../../findings/finding.ts";
 import type { ExportedItem } from "./exported-item.ts";
 import type { FieldTexts } from "./item-fields.ts";
-import type { RowIdentity } from "./row-identity.ts";
 
 /** One row before parsing: the texts of its cells, by item field. */
 export interface RowCells {
   /** The clues for finding the item. Parsing copies them into the `ItemFileRow`. */
   readonly identity?: RowIdentity;
   readonly cells: Readonly<FieldTexts>;
-  /** The sold but unshipped units that the exporting shop has already deducted from the quantity. */
-  readonly unitsDeductedByShop?: number;
+  /** Becomes the `deductedByShop` of the row's own quantity. */
+  readonly deductedByShop?: number;
   /** The row's cells in the per-location quantity columns, each with its location. */
   readonly locationCells: readonly { readonly location: string; readonly cell: string }[];
 }
@@ -40,15 +40,10 @@ export interface ItemFileRow extends RowIdentity {
 
   // The stock.
 
-  /** The stock at the location `default`. This field also holds a quantity for which the row names no location. */
-  readonly quantityAtDefault?: number;
-  /** Set if the row's `location` cell explicitly names `default`. */
-  readonly isDefaultLocationNamed?: true;
-  readonly stocksElsewhere?: readonly LocationQuantity[];
+  /** One quantity for each location, that of `default` first. */
+  readonly stocks?: readonly RowStock[];
   /** The locations that do not carry the item. Unlike a quantity of 0, this adds no location to the market. */
   readonly locationsNotCarryingItem?: readonly string[];
-  /** The sold but unshipped units, by location, that the exporting shop has already deducted from the quantities. */
-  readonly unitsDeductedByShop?: readonly LocationQuantity[];
 
   // Variants, bundles and terms of sale. A variant, such as `Mug - Large`, is one item of a product, such as `Mug`.
 
@@ -78,41 +73,25 @@ export interface ItemFileRow extends RowIdentity {
    * It is also absent if the cell names a pack such as `box`, because the import checks packs separately.
    */
   readonly unitOfMeasure?: string;
-  /** In Bazaar's count sheet, the units that were on hand when it was exported. */
-  readonly onHandAtExport?: readonly LocationQuantity[];
   /** The filled cells that may name an item: its codes, names and descriptions. */
   readonly labels?: readonly { readonly heading: string; readonly text: string }[];
 }
 
-export interface LocationQuantity {
+export interface RowStock {
   readonly location: string;
   readonly quantity: number;
+  /** Set if the location is `default` only because the row names none. */
+  readonly lacksLocation?: true;
+  /** The sold but unshipped units that the exporting shop has already deducted from `quantity`. */
+  readonly deductedByShop?: number;
+  /** In Bazaar's count sheet, the units that were on hand when it was exported. */
+  readonly onHandAtExport?: number | undefined;
 }
 
-/** Whether the row has a quantity but names no location for it. Such a quantity goes to the location `default`. */
-export const lacksLocation = (row: ItemFileRow): boolean =>
-  row.quantityAtDefault !== undefined && !row.isDefaultLocationNamed;
+export const rowQuantities = ({ stocks = [] }: ItemFileRow): readonly RowStock[] => stocks;
 
-/** The row's quantities at all locations, including `default`. */
-export const rowQuantities = ({
-  quantityAtDefault,
-  stocksElsewhere = [],
-}: ItemFileRow): readonly LocationQuantity[] =>
-  quantityAtDefault === undefined
-    ? stocksElsewhere
-    : [{ location: defaultLocation, quantity: quantityAtDefault }, ...stocksElsewhere];
-
-/** The reverse of `rowQuantities`: turns quantities by location into the fields of a row. */
-export function toRowStocks(
-  stocks: readonly LocationQuantity[],
-): Pick<ItemFileRow, "quantityAtDefault" | "stocksElsewhere"> {
-  const atDefault = stocks.find(({ location }) => location === defaultLocation);
-  const stocksElsewhere = stocks.filter((stock) => stock !== atDefault);
-  return {
-    ...(atDefault && { quantityAtDefault: atDefault.quantity }),
-    ...(stocksElsewhere.length > 0 && { stocksElsewhere }),
-  };
-}
+export const defaultFirst = (a: RowStock, b: RowStock): number =>
+  Number(b.location === defaultLocation) - Number(a.location === defaultLocation);
 
 /** The default name of a variant, such as `Mug - Large`. */
 export const variantName = (product: string, suffix: string): string =>
@@ -121,3 +100,80 @@ export const variantName = (product: string, suffix: string): string =>
 /** Joins the values of a variant's options, as in `XL / red`. */
 export const optionsLabel = (options: readonly Pair[]): string =>
   options.map(({ value }) => value).join(" / ");
+
+/**
+ * The clues, besides its name and sku, by which a row finds its item. An earlier import may have given the item another
+ * name than the file has, because names in a market are unique, but a file may list several items called `Mug`. Such an
+ * item gets a *code* in brackets: its sku, as in `Mug (SKU-7)`, or its id in the exporting shop, as in `Mug (mug-2)`.
+ */
+export interface RowIdentity {
+  /** Set for a row that a shop platform, such as Shopify, exported. */
+  readonly shopExportIdentity?: ShopExportIdentity;
+  /** Set for a row of any other table that has option columns such as `Size`. */
+  readonly optionColumnsIdentity?: OptionColumnsIdentity;
+  /** The options of a row that has a sku and no name. Such a row has no `optionColumnsIdentity`. */
+  readonly optionsOfNamelessRow?: readonly Pair[];
+  /** The names to use if another item of the market has the row's name, such as `Mug (SKU-7)`. */
+  readonly fallbackNames?: ItemAndProductNames;
+  /** Set for a variant without a name of its own, whose fallback name follows from its product's. */
+  readonly isNamedAfterProduct?: true;
+  /** The name as the file has it. Set only if the import has appended the sku to the row's `name`. */
+  readonly nameWithoutSku?: string;
+  /**
+   * The name that an earlier import gave the item if its product has since gained or lost variants. For example, a
+   * product's only item is now called `Mug`, but was called `Mug - Regular` while `Mug - Large` existed too.
+   */
+  readonly possibleFormerName?: string;
+  /** Set if the row is a *pool*: an item that only holds the stock which all variants of its product share. */
+  readonly isPool?: true;
+  /** Set if the row is a variant that takes its stock from a pool. */
+  readonly usesPool?: true;
+}
+
+export interface ItemAndProductNames {
+  readonly name: string;
+  /** Set only for a variant. */
+  readonly product?: string;
+}
+
+/** Two ways to name a row's item. Unlike the row's own `name`, they do not depend on the file's other rows. */
+export interface PossibleNames {
+  /** Without a code: `Mug`, or the variant `Mug - Large` of the product `Mug`. */
+  readonly plainNames: ItemAndProductNames;
+  /** With the shop's id: `Mug (mug-2)`, or the variant `Mug (mug-2) - Large` of the product `Mug (mug-2)`. */
+  readonly namesWithId: ItemAndProductNames;
+}
+
+/** How the exporting shop knows an item. */
+export interface ShopKeys {
+  /**
+   * What tells the shop's items apart:
+   * - `id`: the item has an id that is a number, such as `17`, or it is a variant with an id of its own.
+   * - `options`: the item is known as its product's key and its options, if any, such as "`mug-2` in size `L`".
+   * - `name`: the shop exports no ids or keys, so the item's name serves as the product's key.
+   */
+  readonly knownBy: "id" | "options" | "name";
+  /** The text by which the shop knows the item's product, such as `mug-2`. */
+  readonly productKey: string;
+  /** Digests of those texts. The market stores them with the item, so that the next import finds the item again. */
+  readonly source: ItemSource;
+  /** The sources that Bazaar 0.4, or an import of another file format, may have stored for the same item. */
+  readonly alternativeSources: readonly ItemSource[];
+  /**
+   * The digest of the item's id, if that id stays the same when the merchant renames the product. Unless it is
+   * globally unique, another merchant may use the same id for a different item.
+   */
+  readonly permanentId?: { readonly digest: string; readonly isGloballyUnique: boolean };
+}
+
+export interface ShopExportIdentity extends ShopKeys, PossibleNames {}
+
+export interface OptionColumnsIdentity extends PossibleNames {
+  /** The name that all variants of the product share: `Mug`. */
+  readonly nameWithoutOptions: string;
+  readonly options: readonly Pair[];
+  /** Digests of that name and of the options, which the market can store with the item. */
+  readonly source: ItemSource;
+  /** Set if this row has no options, but other rows with the same name do, as with `Mug` next to `Mug` of size `L`. */
+  readonly possibleProductRow?: true;
+}

@@ -6,26 +6,22 @@ import { cleanName, foldName } from "../../../market/values/names.ts";
 import { cellText, corruptedTextPattern, formulaProblem, uncomputedFormula } from "../../cells/cell-text.ts";
 import { shortenText, toSingleLine } from "../../cells/fitted-text.ts";
 import { restoreFormulas } from "../../cells/formula-text.ts";
-import { type DecimalMark, readNumber } from "../../cells/numbers.ts";
+import { type NumberFormat, readNumber } from "../../cells/numbers.ts";
 import { readPairs } from "../../cells/pair-list.ts";
 import { Finding, finding } from "../../findings/finding.ts";
-import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import type { AddRowWarning } from "../../findings/finding-list.ts";
 import { parseExportedCell } from "./exported-item.ts";
-import { canonicalHeading, type ItemField, numberFields } from "./item-fields.ts";
+import { canonicalHeading, columnRemedy, type ItemField, numberFields } from "./item-fields.ts";
 import {
+  defaultFirst,
   type ItemFileRow,
-  type LocationQuantity,
   optionsLabel,
   type RowCells,
-  toRowStocks,
+  type RowStock,
   variantName,
 } from "./item-row.ts";
-import { columnRemedy } from "./user-column-mapping.ts";
 
-export interface RowFormat {
-  readonly currency: string;
-  readonly decimals: number;
-  readonly mark: DecimalMark;
+export interface RowFormat extends NumberFormat {
   /** The location for rows that do not name one. */
   readonly location: string;
   /** Whether a negative quantity, as shops write it for an oversold item, is read as 0. */
@@ -41,18 +37,8 @@ const pairCharactersMax = 20_000;
 /** The most decimals that shop platforms store for a price. */
 export const shopPriceDecimals = 6;
 
-const pairFields: readonly ItemField[] = ["options", "productTerms", "uses"];
-const textFields = [
-  "name",
-  "sku",
-  "description",
-  "category",
-  "product",
-  "location",
-  "options",
-  "productTerms",
-  "uses",
-] as const;
+const pairFields = ["options", "productTerms", "uses"] as const;
+const textFields = ["name", "sku", "description", "category", "product", "location", ...pairFields] as const;
 
 export const untrackedStockWarning = finding.adjustedValue`The file does not count this stock: it gives no number of units. An existing item keeps its quantity, and a new one starts with 0.`;
 const untrackedPattern = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
@@ -62,10 +48,11 @@ const soldOutPattern = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
 /** Returns `undefined` if the row names no item. An invalid number or currency only sets `unreadableCell`. */
 export function readItemRow(
   line: number,
-  { cells, locationCells, unitsDeductedByShop: deducted, identity }: RowCells,
+  { cells, locationCells, deductedByShop, identity }: RowCells,
   format: RowFormat,
   warn: AddRowWarning,
 ): ItemFileRow | Finding | undefined {
+  const { mark, currency } = format;
   const isUncomputed = (cell: string): boolean => cell.includes(uncomputedFormula);
   if (Object.values(cells).some(isUncomputed) || locationCells.some(({ cell }) => isUncomputed(cell)))
     return formulaProblem("cell", uncomputedFormula);
@@ -86,20 +73,18 @@ export function readItemRow(
     return finding.damagedValue`This row's cell in the column "as exported" was edited, and cannot be read. Export again, or empty this cell if the row is a new item.`;
 
   let invalid: Finding | undefined;
-  if (cells.currency && cells.currency.toUpperCase() !== format.currency)
-    invalid = finding.invalidValue`The currency ${{ value: cells.currency.slice(0, 20) }} is not ${format.currency}, the market's currency.`;
+  if (cells.currency && cells.currency.toUpperCase() !== currency)
+    invalid = finding.invalidValue`The currency ${{ value: cells.currency.slice(0, 20) }} is not ${currency}, the market's currency.`;
   const numbers: Partial<Record<ItemField, number>> = {};
   for (const field of numberFields) {
     const cell = cells[field];
     if (!cell || field === "quantity") continue;
-    const value =
-      field === "price"
-        ? readPrice(cell, format, warn)
-        : readNumber(cell, { mark: format.mark, decimals: 0 });
+    const value = field === "price" ? readPrice(cell, format, warn) : readNumber(cell, { mark, decimals: 0 });
     if (typeof value === "number") numbers[field] = value;
     else invalid ??= finding.invalidValue`The ${canonicalHeading(field)} ${{ value: cell }} ${value}.`;
   }
-  const stocks = readStocks([{ location, cell: cells.quantity ?? "" }, ...locationCells], format, warn);
+  const own = { location, cell: cells.quantity ?? "", ...(deductedByShop && { deductedByShop }) };
+  const stocks = readStocks([own, ...locationCells], allTexts.location !== undefined, format, warn);
   if (stocks instanceof Finding) invalid ??= stocks;
   const { price, priceMinor = price } = numbers;
   if (price !== undefined && price !== priceMinor)
@@ -114,8 +99,6 @@ export function readItemRow(
     ...(invalid && { unreadableCell: invalid.at(line) }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...(!(stocks instanceof Finding) && stocks),
-    ...("quantityAtDefault" in stocks && allTexts.location !== undefined && { isDefaultLocationNamed: true }),
-    ...(deducted !== undefined && { unitsDeductedByShop: [{ location, quantity: deducted }] }),
     ...(isVariant && { product }),
     ...(optionPairs.length > 0 && { options: optionPairs }),
     ...(productTerms !== undefined && { productTerms: readPairs(productTerms) }),
@@ -133,7 +116,7 @@ function readText(field: ItemField, wholeCell: string, warn: AddRowWarning): str
   const heading = canonicalHeading(field);
   const problem = formulaProblem(heading, cell);
   if (problem !== undefined) return problem;
-  if (cell.length > (pairFields.includes(field) ? pairCharactersMax : textCharactersMax))
+  if (cell.length > (pairFields.some((one) => one === field) ? pairCharactersMax : textCharactersMax))
     return finding.invalidValue`The ${heading} ${{ cell: cell.slice(0, 60) }}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
   if (toSingleLine(cell) !== cell)
     warn(finding.adjustedValue`Line breaks and tabs in the ${heading} are read as spaces.`);
@@ -162,12 +145,13 @@ function readPrice(cell: string, format: RowFormat, warn: AddRowWarning): number
 
 function readStocks(
   cells: RowCells["locationCells"],
+  namesLocation: boolean,
   { mark, allowsNegativeStocks: isSigned, requiresNumbers }: RowFormat,
   warn: AddRowWarning,
-): Pick<ItemFileRow, "quantityAtDefault" | "stocksElsewhere" | "locationsNotCarryingItem"> | Finding {
-  const stocks = new Map<string, LocationQuantity>();
+): Pick<ItemFileRow, "stocks" | "locationsNotCarryingItem"> | Finding {
+  const stocks = new Map<string, RowStock>();
   const notCarrying: string[] = [];
-  for (const { location, cell } of cells) {
+  for (const { location, cell, ...deducted } of cells) {
     if (notStockedPattern.test(cell)) notCarrying.push(location);
     else if (!requiresNumbers && untrackedPattern.test(cell)) warn(untrackedStockWarning);
     else if (cell !== "") {
@@ -182,14 +166,13 @@ function readStocks(
       const key = foldName(cleanName(location));
       if (stocks.has(key))
         return finding.invalidValue`The row has two quantities for ${{ location }}. Delete one.`;
-      stocks.set(key, {
-        location: key === defaultLocation ? key : cleanName(location),
-        quantity: Math.max(units, 0),
-      });
+      const stock = { location: key === defaultLocation ? key : cleanName(location), ...deducted };
+      const unplaced = key === defaultLocation && !namesLocation && ({ lacksLocation: true } as const);
+      stocks.set(key, { ...stock, quantity: Math.max(units, 0), ...unplaced });
     }
   }
   return {
-    ...toRowStocks([...stocks.values()]),
+    ...(stocks.size > 0 && { stocks: [...stocks.values()].sort(defaultFirst) }),
     ...(notCarrying.length > 0 && { locationsNotCarryingItem: notCarrying }),
   };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openItemFile } from "../open-item-file.ts";
+import { openItemFile } from "../item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../read-file.test-support.ts";
 
 async function importedSaleTerms(text: string): Promise<readonly unknown[]> {

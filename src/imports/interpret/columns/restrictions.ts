@@ -3,12 +3,11 @@
  * or else reported. A *draft* is an item that is both retired and hidden.
  */
 
-import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
+import { saysNoPattern, saysYesPattern } from "../../cells/cell-text.ts";
 import { finding } from "../../findings/finding.ts";
-import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import type { AddRowWarning } from "../../findings/finding-list.ts";
 import { headingKey } from "../../map/heading-key.ts";
-import type { FieldTexts } from "./item-fields.ts";
-import { columnRemedy, type UserColumnMapping } from "./user-column-mapping.ts";
+import { columnRemedy, type FieldTexts, type UserColumnMapping } from "./item-fields.ts";
 
 const effects = { retired: "retired", hidden: "hidden", maxPerOrder: "limited to one per order" } as const;
 type Fields = readonly (keyof typeof effects)[];

@@ -49,17 +49,15 @@ export const asksIfInStock: HeadingTest = (heading) =>
   /^(?:product|item)?(?:instock|(?:stock)?available|auflager|enstock)$/.test(headingKey(heading));
 
 /** Tests whether a title or a heading says that the file is a delivery note, or a count sheet. */
-export const namesDocument = {
-  receive: containing(
-    "(?:delivery|d[ie]spatch) ?(?:note|docket)s?|packing ?(?:list|slip)|goods recei(?:pts?|ved)",
-    "lieferschein|bon de livraison|albarán|pakbon",
-    "invoice|purchase order|rechnung|facture|factura|fattura|factuur",
-  ),
-  count: containing(
-    "stock ?tak(?:e|ing)|(?:stock|cycle|inventory) counts?|count (?:sheet|date)|physical inventory",
-    "inventur(?:liste)?|zählliste",
-  ),
-} as const;
+export const namesDelivery = containing(
+  "(?:delivery|d[ie]spatch) ?(?:note|docket)s?|packing ?(?:list|slip)|goods recei(?:pts?|ved)",
+  "lieferschein|bon de livraison|albarán|pakbon",
+  "invoice|purchase order|rechnung|facture|factura|fattura|factuur",
+);
+export const namesCount = containing(
+  "stock ?tak(?:e|ing)|(?:stock|cycle|inventory) counts?|count (?:sheet|date)|physical inventory",
+  "inventur(?:liste)?|zählliste",
+);
 
 export const isPriceHeading = containing(
   "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",

@@ -3,9 +3,7 @@
  * column for each field, and finds the status columns that can stop a parcel, such as `Label status` with `voided`.
  */
 
-import { cellText } from "../../cells/cell-text.ts";
-import { readInteger } from "../../cells/numbers.ts";
-import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
+import { saysNoPattern, saysYesPattern } from "../../cells/cell-text.ts";
 import type { FieldList } from "../../map/column-answers.ts";
 import { headingKey } from "../../map/heading-key.ts";
 import type { Vocabulary } from "../../map/mapping.ts";
@@ -47,10 +45,6 @@ export const parcelVocabulary: Vocabulary<ParcelField> = {
       .find(({ rank }) => rank >= 0);
   },
 };
-
-/** Reads `17` or `#17`. The text `ORD-0017` gives `undefined`, because it may be another system's number. */
-export const readOrderNumber = (cell: string): number | undefined =>
-  readInteger(cellText(cell).replace(/^#\s*/, ""));
 
 /** The words that mark a shipping label as canceled, as alternatives of a regular expression. */
 export const voidWords = "void|voided|cancell?ed|refunded|deleted|failed|rejected|storniert|annulée?";

@@ -2,12 +2,12 @@
 
 import { setImmediate } from "node:timers/promises";
 import type { OrderNumber } from "../../../lib/units.ts";
-import type { TableRecord } from "../../cells/table-records.ts";
 import { Finding, finding } from "../../findings/finding.ts";
+import { WarningCollector } from "../../findings/finding-list.ts";
 import { type Job, unanswered } from "../../findings/job.ts";
-import { WarningCollector } from "../../findings/warning-collector.ts";
+import { importLimits } from "../../findings/limits.ts";
 import { type ColumnAnswers, findNamedColumns } from "../../map/column-answers.ts";
-import { type ColumnTable, columnQuestion, describeColumns } from "../../map/column-question.ts";
+import { columnQuestion, describeColumns } from "../../map/column-question.ts";
 import { headingKey } from "../../map/heading-key.ts";
 import { findHeadings, type Headings, headingsQuestion } from "../../map/heading-search.ts";
 import { confirmDoubts, mapColumns, rivalDoubts } from "../../map/mapping.ts";
@@ -18,6 +18,7 @@ import { findStatusColumns, type ParcelField, parcelFields, parcelVocabulary } f
 import { type ParcelRow, readParcelRow } from "./parcel-row.ts";
 
 export const parcelRowsMax = 10_000;
+const tooManyRowsProblem = finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`;
 
 export interface ParcelFile {
   /** The rows of the parcels that are shipped. */
@@ -31,25 +32,18 @@ export interface ParcelFile {
   /** The warnings about the whole file. `rowWarnings` has the warnings about single rows. */
   readonly fileWarnings: readonly Finding[];
   readonly rowWarnings: WarningCollector;
-  /** The reply's fields `sheet`, `encoding`, `columns` and `ignoredColumns`. */
+  /** The reply's fields `sheet`, `encoding`, `columns`, `ignoredColumns` and `columnTable`. */
   readonly howRead: object;
-  /** Every column, with its first cells and what it is read as. */
-  readonly columnTable: ColumnTable;
 }
 
 const parcelTables = (job: Job, answers: ColumnAnswers<ParcelField>): TableKind<Headings> => ({
   findHeader: (start, isSheet) => findHeadings(start, isSheet, parcelVocabulary, answers, job),
   score: ({ isKnown, headings }) => {
     const fields = headings.map((heading) => parcelVocabulary.meaningOf(heading)?.field);
-    return fields.includes("order") && fields.includes("tracking")
-      ? 3
-      : isKnown
-        ? 2
-        : Number(headings.length > 1);
+    if (fields.includes("order") && fields.includes("tracking")) return 3;
+    return isKnown ? 2 : Number(headings.length > 1);
   },
 });
-
-const rowsBetweenYields = 256;
 
 /** Names the columns of one kind for the reply: `status`, `status 2` and so on. */
 const numberedField = (name: string, index: number): string => (index === 0 ? name : `${name} ${index + 1}`);
@@ -75,14 +69,6 @@ export async function readParcelFile(
   const columnTable = await describeColumns(found, parcelVocabulary, mapping, doubts, statusMeanings);
   const unsettled = [columnQuestion(found, columnTable) ?? [], headingsQuestion(header, job, true)].flat();
   if (unsettled.length > 0) return unsettled;
-  const records: TableRecord[] = [];
-  for await (const record of dataRecords(found)) {
-    if (records.length === parcelRowsMax)
-      return [
-        finding.tooLarge`The table has more than ${parcelRowsMax} rows. Split it, and keep each order's rows together.`,
-      ];
-    records.push(record);
-  }
   // These columns have headings such as `SKU`, `Item`, `Product name` or `Item SKU`.
   const itemColumns = headings.flatMap((heading, columnIndex) =>
     /^(?:item|product)?(?:sku|item|product)(?:name)?$/.test(headingKey(heading)) ? columnIndex : [],
@@ -90,8 +76,10 @@ export async function readParcelFile(
   const rowWarnings = new WarningCollector();
   const problems: Finding[] = [];
   const parsedRows: ParcelRow[] = [];
-  for (const [i, record] of records.entries()) {
-    if ((i + 1) % rowsBetweenYields === 0) await setImmediate();
+  let recordCount = 0;
+  for await (const record of dataRecords(found)) {
+    if (++recordCount > parcelRowsMax) return [tooManyRowsProblem];
+    if (recordCount % importLimits.rowsPerBatch === 0) await setImmediate();
     const row = readParcelRow(record, { header, columns, statuses, itemColumns, rowWarnings });
     if (row instanceof Finding) problems.push(row.at(record.line));
     else if (row !== undefined) parsedRows.push(row);
@@ -106,38 +94,34 @@ export async function readParcelFile(
     // Item names and skus serve only to check a row's order line, so they count as read only beside a column `line`.
     ...(columns.has("line") ? itemColumns : []).map((index, i) => [numberedField("item", i), index] as const),
   ]);
-  const isIgnored = (columnIndex: number): boolean =>
-    header.headings[columnIndex] !== "" && ![...indexByField.values()].includes(columnIndex);
+  const indexesRead = new Set(indexByField.values());
   const fileWarnings = unreadSheetWarnings(found);
   // A file that names items may mean partial parcels. Without `line` and `quantity`, each row ships its whole order.
-  const [firstItemColumn] = itemColumns;
-  const item = firstItemColumn === undefined ? undefined : headings[firstItemColumn];
+  const item = headings[itemColumns[0] ?? -1];
   if (item !== undefined && !columns.has("line") && !columns.has("quantity"))
     fileWarnings.push(
       finding.unreadColumn`${{ item }} was not read, so each parcel has all that its order has left. To ship less, give line and quantity.`,
     );
+  const readsHiddenRows = parsedRows.some(({ fileLine }) => sheet?.hiddenLines.has(fileLine));
+  const hiddenRows = readsHiddenRows ? hiddenRowsQuestion(found) : undefined;
   return {
     rows,
     problems,
     rowWarnings,
-    skipped: records.length - rows.length,
+    skipped: recordCount - rows.length,
     allRowsByOrder: Map.groupBy(parsedRows, ({ order }) => order),
     fileWarnings,
-    columnTable,
     questions: unanswered(job, [
-      parsedRows.some(({ fileLine }) => sheet?.hiddenLines.has(fileLine))
-        ? hiddenRowsQuestion(found)
-        : undefined,
+      hiddenRows,
       hiddenSheetQuestion(found),
-      hiddenColumnsQuestion(found, indexByField.values()),
+      hiddenColumnsQuestion(found, indexesRead),
     ]),
     howRead: {
       sheet: sheet?.name,
       encoding,
-      columns: Object.fromEntries(
-        Array.from(indexByField, ([field, i]) => [field, headings[i] || `${i + 1}`]),
-      ),
-      ignoredColumns: header.headings.filter((_, columnIndex) => isIgnored(columnIndex)),
+      columns: Object.fromEntries([...indexByField].map(([field, i]) => [field, headings[i] || `${i + 1}`])),
+      ignoredColumns: header.headings.filter((heading, i) => heading !== "" && !indexesRead.has(i)),
+      columnTable,
     },
   };
 }

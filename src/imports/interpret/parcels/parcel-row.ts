@@ -3,22 +3,21 @@
  * shipped. A *label* is a parcel's shipping label, which bears its tracking text.
  *
  * A row's `fileLine` is its line number in the file. The column `line` means an *order line*: one item of an order,
- * with its quantity. A `Finding` is an error or a warning for the user.
+ * with its quantity.
  */
 
 import { type OrderNumber, orderNumber } from "../../../lib/units.ts";
 import { textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { cellText, formulaProblem } from "../../cells/cell-text.ts";
+import { cellText, formulaProblem, saysNoPattern } from "../../cells/cell-text.ts";
 import { readInteger, unambiguousNumber } from "../../cells/numbers.ts";
 import { isCorruptedCode } from "../../cells/spoiled-codes.ts";
 import type { TableRecord } from "../../cells/table-records.ts";
-import { saysNoPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding, phrase } from "../../findings/finding.ts";
-import type { WarningCollector } from "../../findings/warning-collector.ts";
+import type { WarningCollector } from "../../findings/finding-list.ts";
 import { recordProblem } from "../../read/data-records.ts";
 import type { HeadingRow } from "../../read/heading-row.ts";
-import { type ParcelField, readOrderNumber, type StatusColumn, voidWords } from "./parcel-columns.ts";
+import { type ParcelField, type StatusColumn, voidWords } from "./parcel-columns.ts";
 
 export interface ParcelRow {
   readonly fileLine: number;
@@ -69,11 +68,8 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
   if (malformed !== undefined) return malformed;
   if (tracking === "") return undefined;
   if (noLabelPattern.test(tracking)) {
-    rowWarnings.add(
-      fileLine,
-      finding.skippedRow`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`,
-    );
-    return undefined;
+    const warning = finding.skippedRow`The row is skipped, because ${{ tracking }} is no tracking text. To ship a parcel without a number, write "untracked".`;
+    return void rowWarnings.add(fileLine, warning);
   }
   const [formulaError] = [...columns.values(), ...statuses.map(({ columnIndex }) => columnIndex)].flatMap(
     (columnIndex) => formulaProblem(header.headings[columnIndex] ?? "", cells[columnIndex] ?? "") ?? [],
@@ -81,7 +77,8 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
   if (formulaError !== undefined) return formulaError;
   if (errorInTrackingPattern.test(tracking))
     return finding.damagedValue`The tracking text ${{ tracking }} has a spreadsheet's error value. Fix the formula in that cell.`;
-  const order = readOrderNumber(number("order"));
+  // The text `ORD-0017` is refused, because it may be another system's number.
+  const order = readInteger(cellText(number("order")).replace(/^#\s*/, ""));
   if (order === undefined)
     return finding.invalidValue`${{ value: cell("order") }} is not an order number. Write it as 17 or #17.`;
   if (isCorruptedCode(tracking) || value("tracking")?.isDate)
@@ -92,15 +89,9 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
     const problem = textProblem(text);
     if (problem !== undefined) return finding.invalidValue`${field} ${problem}`;
   }
-  const row = {
-    fileLine,
-    order: orderNumber(order),
-    ...texts,
-    isStopped: isStoppedByStatus(record, table),
-  };
-  if (row.isStopped) return row;
-  const coversWholeOrder = cell("line") === "" && cell("quantity") === "";
-  if (coversWholeOrder) return row;
+  const isStopped = isStoppedByStatus(record, table);
+  const row = { fileLine, order: orderNumber(order), ...texts, isStopped };
+  if (isStopped || (cell("line") === "" && cell("quantity") === "")) return row;
   const [orderLine, quantity] = [readInteger(number("line")), readInteger(number("quantity"))];
   if (cell("line") === "" && quantity !== undefined) return { ...row, statedQuantity: quantity };
   if (orderLine === undefined || quantity === undefined)
@@ -115,22 +106,15 @@ export function readParcelRow(record: TableRecord, table: ParcelTable): ParcelRo
 }
 
 /** Returns whether a status cell stops the row's parcel. Adds a warning if one does, or if a status is unknown. */
-function isStoppedByStatus(
-  { line: fileLine, cells }: TableRecord,
-  { header, statuses, rowWarnings }: ParcelTable,
-): boolean {
-  // A column's pattern `stops` matches cells such as "voided", and `harmless` cells such as "shipped".
-  const rowStatuses = statuses.map((rule) => ({ ...rule, cell: cellText(cells[rule.columnIndex] ?? "") }));
-  const stoppingStatus = rowStatuses.find(({ stops, cell }) => stops.test(cell));
-  const reportedStatus =
-    stoppingStatus ?? rowStatuses.find(({ harmless, cell }) => cell !== "" && !harmless.test(cell));
-  if (reportedStatus === undefined) return false;
-  const cause = phrase`${{ heading: header.headings[reportedStatus.columnIndex] }} is ${{ cell: reportedStatus.cell }}`;
-  rowWarnings.add(
-    fileLine,
-    stoppingStatus
-      ? finding.skippedRow`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
-      : finding.unknownStatus`${cause}, which is not understood. Check that the parcel really leaves.`,
-  );
-  return stoppingStatus !== undefined;
+function isStoppedByStatus({ line, cells }: TableRecord, table: ParcelTable): boolean {
+  const statuses = table.statuses.map((rule) => ({ ...rule, cell: cellText(cells[rule.columnIndex] ?? "") }));
+  const stopping = statuses.find(({ stops, cell }) => stops.test(cell));
+  const reported = stopping ?? statuses.find(({ harmless, cell }) => cell !== "" && !harmless.test(cell));
+  if (reported === undefined) return false;
+  const cause = phrase`${{ heading: table.header.headings[reported.columnIndex] }} is ${{ cell: reported.cell }}`;
+  const warning = stopping
+    ? finding.skippedRow`The parcel is skipped, because ${cause}. If it was recorded before, undo that on the order's page.`
+    : finding.unknownStatus`${cause}, which is not understood. Check that the parcel really leaves.`;
+  table.rowWarnings.add(line, warning);
+  return stopping !== undefined;
 }

@@ -1,12 +1,12 @@
 /** The formats of the shop platforms whose rows need little or no code of their own. */
 
+import { saysNoPattern } from "../../cells/cell-text.ts";
 import {
   detectCellDecimalMark,
   readNumber,
   stripNumberFormatting,
   unambiguousNumber,
 } from "../../cells/numbers.ts";
-import { saysNoPattern } from "../../cells/yes-no.ts";
 import { shopPriceDecimals } from "../columns/read-item-row.ts";
 import { groupedRows, type RowLayout } from "./grouped-rows.ts";
 import { numberedColumns, optionCharactersMax, optionsIn } from "./option-columns.ts";

@@ -11,10 +11,10 @@
 
 import { productTermNames } from "../../../market/items/term-declarations.ts";
 import { foldName } from "../../../market/values/names.ts";
+import { saysNoPattern } from "../../cells/cell-text.ts";
 import { toSingleLine } from "../../cells/fitted-text.ts";
 import type { Pair } from "../../cells/pair-list.ts";
 import { stripIdDecimals } from "../../cells/spoiled-codes.ts";
-import { saysNoPattern } from "../../cells/yes-no.ts";
 import { finding } from "../../findings/finding.ts";
 import { nameKey } from "../columns/exported-item.ts";
 import type { FieldTexts } from "../columns/item-fields.ts";

@@ -3,10 +3,10 @@
  * few functions that its rows need. Headings are compared by their letters and digits only.
  */
 
+import { saysNoPattern, saysYesPattern } from "../../cells/cell-text.ts";
 import type { Pair } from "../../cells/pair-list.ts";
-import { saysNoPattern, saysYesPattern } from "../../cells/yes-no.ts";
 import { type Finding, finding } from "../../findings/finding.ts";
-import type { AddRowWarning } from "../../findings/warning-collector.ts";
+import type { AddRowWarning } from "../../findings/finding-list.ts";
 import type { FieldTexts, ItemField } from "../columns/item-fields.ts";
 
 /** Gives the index of the first column with this heading. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unzipSync, zipSync } from "fflate";
 import { withoutValues } from "../../cells/sheet-cell.ts";
-import { openItemFile } from "../../interpret/open-item-file.ts";
+import { openItemFile } from "../../interpret/item-file.ts";
 import { collectRows, summarizeFile, testJob } from "../../interpret/read-file.test-support.ts";
 import { formatCode, parseCellFormat } from "./cell-format.ts";
 import { buildWorkbook, numericCell, sheetXml } from "./workbook.test-support.ts";

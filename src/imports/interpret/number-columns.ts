@@ -1,4 +1,7 @@
-/** Finds out whether a file's decimal mark is a comma or a point, because `1,234` alone may mean 1234 or 1.234. */
+/**
+ * Reads the columns that the mapping says are prices, quantities or limits. A workbook has their stored numbers. For
+ * texts, the whole file decides whether the decimal mark is a comma or a point, because `1,234` may mean 1234 or 1.234.
+ */
 
 import { isCurrency } from "../../market/definition/currency.ts";
 import {
@@ -6,27 +9,65 @@ import {
   detectCellDecimalMark,
   readNumber,
   stripNumberFormatting,
+  unambiguousNumber,
 } from "../cells/numbers.ts";
 import type { TableRecord } from "../cells/table-records.ts";
 import { type Finding, finding } from "../findings/finding.ts";
 import { decimalRemedy } from "../findings/remedies.ts";
+import { dataRecords } from "../read/data-records.ts";
 import { parseExportedCell } from "./columns/exported-item.ts";
+import { numberFields } from "./columns/item-fields.ts";
 import { isLineAmountHeading, isPriceHeading } from "./columns/stock-headings.ts";
-import type { ItemFileOptions } from "./item-file-options.ts";
-import { numberColumns } from "./sheet-numbers.ts";
-import type { TableHeader } from "./table-header.ts";
+import {
+  type ItemFileOptions,
+  type ItemTable,
+  quantityColumnIndexes,
+  type TableHeader,
+} from "./table-header.ts";
+
+/** Includes the quantities of single locations. */
+const numberColumns = ({ columns, perLocationColumns }: TableHeader): number[] => [
+  ...numberFields.flatMap((field) => columns.get(field) ?? []),
+  ...perLocationColumns.map(({ columnIndex }) => columnIndex),
+];
+
+/** Starts a pass over the rows of a table of items. */
+export const itemRecords = (table: ItemTable): AsyncIterable<TableRecord> =>
+  table.header.isSheet ? withStoredNumbers(table) : dataRecords(table);
+
+/** Replaces each number cell's shown text by its stored number. A price keeps the currency of its format. */
+async function* withStoredNumbers(table: ItemTable): AsyncIterable<TableRecord> {
+  const [indexes, priceIndex] = [numberColumns(table.header), table.header.columns.get("price")];
+  for await (const record of dataRecords(table)) {
+    const cells = [...record.cells];
+    for (const i of indexes) {
+      const { number, currency } = record.values?.[i] ?? {};
+      if (number !== undefined) cells[i] = unambiguousNumber(number, i === priceIndex ? currency : undefined);
+    }
+    yield { ...record, cells };
+  }
+}
+
+/** Refuses a quantity that is merged over several rows. Reading it in each row could count its units several times. */
+export function mergedUnitsProblem({ sheet, header }: ItemTable): Finding | undefined {
+  for (const columnIndex of quantityColumnIndexes(header)) {
+    const line = sheet?.mergedColumns.get(columnIndex) ?? 0;
+    if (line > header.line)
+      return finding.malformedRow`A cell under ${{ heading: header.headings[columnIndex] }} is merged over several rows, so its units may be those of each row or of all. Unmerge it, and write each row's own units.`.at(
+        line,
+      );
+  }
+  return undefined;
+}
 
 /** Pass every record to `add`. `result` then gives the mark, or the question about the first ambiguous number. */
 export function surveyDecimalMarks(header: TableHeader, { currency, decimals }: ItemFileOptions) {
   const { columns, headings } = header;
   // The evidence, strongest first: the prices that `as exported` records, the numbers with one reading such as `2,5`,
   // and the marks that are only implied, by a currency without decimals or by a delivery's unread prices.
-  const [exported, certain, implied] = [
-    new Set<DecimalMark>(),
-    new Set<DecimalMark>(),
-    new Set<DecimalMark>(),
-  ];
-  const marksInAmbiguousPrices = new Set<DecimalMark>();
+  const markSet = () => new Set<DecimalMark>();
+  const [exported, certain, implied] = [markSet(), markSet(), markSet()];
+  const marksInAmbiguousPrices = markSet();
   const indexes = numberColumns(header);
   const unreadIndexes = (columns.has("price") ? [] : headings).flatMap((heading, i) =>
     isPriceHeading(heading) || isLineAmountHeading(heading) ? i : [],
