@@ -38,18 +38,14 @@ function stockFieldOf(heading: string): ColumnField | undefined {
   return isBinHeading(heading) || isSiteHeading(heading) ? "bin" : undefined;
 }
 
-/** `locationsAreBins` says that a column `Location` names shelves. */
-export function itemVocabulary(
-  job: Job,
-  currency: string,
-  locationsAreBins = false,
-): Vocabulary<ColumnField> {
+/** `namesBins` says that a column `Location` names shelves. */
+export function itemVocabulary(job: Job, currency: string, namesBins = false): Vocabulary<ColumnField> {
   const itemFieldOf = createHeadingRecognizer(currency);
   const onlyStock = changesOnlyStock(job);
   const meaningOf = (heading: string): Meaning<ColumnField> | undefined => {
     if (headingKey(heading) === "" || parseLocationHeading(heading)) return undefined;
     const field = itemFieldOf(heading) ?? (isOptionHeading(heading) ? "options" : undefined);
-    if (field === "location" && locationsAreBins) return { field: "bin", rank: 0 };
+    if (field === "location" && namesBins) return { field: "bin", rank: 0 };
     if (field !== undefined) return { field, rank: field === "options" ? 0 : rankOf(field, heading) };
     const stockField = job.kind === "edit" ? undefined : stockFieldOf(heading);
     return stockField && { field: stockField, rank: stockField === "sku" ? 4 : 0 };

@@ -37,9 +37,8 @@ export function createStockDetailsReader(header: TableHeader, location: string |
       isCodeHeading(heading));
   const others = headings.flatMap((heading, i) => (isLabel(heading, i) ? i : [])).slice(0, columnsMax);
   // The titles in a shop's export name products, and not their variants.
-  const labelIndexes = shop
-    ? []
-    : [...new Set([columns.get("sku") ?? [], columns.get("name") ?? [], others].flat())];
+  const keyIndexes = [columns.get("sku") ?? [], columns.get("name") ?? []].flat();
+  const labelIndexes = shop ? [] : [...new Set([...keyIndexes, ...others])];
   const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
   return (cells: Cells, { stocks }: ItemFileRow): Partial<ItemFileRow> => {
     const text = (i = -1): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));

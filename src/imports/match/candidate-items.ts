@@ -8,7 +8,7 @@
 import type { FoundSource, ItemSource } from "../../features/imports/sources.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { exceedsNameLength, foldName } from "../../market/values/names.ts";
-import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
+import { isCorruptedCode, scientificNotationCodes } from "../cells/spoiled-codes.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemAndProductNames, ItemFileRow } from "../interpret/columns/item-row.ts";
 import { sourceKey } from "../interpret/item-source.ts";
@@ -65,6 +65,10 @@ export function indexCandidates(items: Items, sources: readonly FoundSource[] = 
   };
 }
 
+/** A sku that a spreadsheet has turned into a number, such as `4.00638E+12`, finds nothing. */
+export const findBySku = ({ sku }: ItemFileRow, items: CandidateItems): ItemRow | undefined =>
+  sku === undefined || isCorruptedCode(sku) ? undefined : items.withSku(sku);
+
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
@@ -79,9 +83,8 @@ function namesOf(row: ItemFileRow): readonly Partial<ItemAndProductNames>[] {
 export async function lookUpCandidates(rows: Rows, market: MarketLookup): Promise<CandidateItems> {
   const rowsWithIdentity = rows.filter((row) => identityOf(row) ?? (row.product && !row.exported));
   const sources = rowsWithIdentity.length > 0 ? await lookUpRelatives(rowsWithIdentity, market) : [];
-  const labels = rows
-    .flatMap((row) => row.labels?.map(({ text }) => text))
-    .filter((text) => text && !exceedsNameLength(text));
+  const texts = rows.flatMap((row) => row.labels?.map(({ text }) => text));
+  const labels = texts.filter((text) => text && !exceedsNameLength(text));
   const names = rows.flatMap((row) => [
     ...namesOf(row).map(({ name }) => name),
     row.possibleFormerName,

@@ -84,10 +84,8 @@ export class ImportLocations {
   }
 
   /** Finds a location, or adds it to the plan until `questions` asks about it. `advice` continues a refusal. */
-  findOrAdd(
-    { name: given, sells = true }: LocationInImportFile,
-    advice?: Phrase,
-  ): LocationDefinition | Finding {
+  findOrAdd(location: LocationInImportFile, advice?: Phrase): LocationDefinition | Finding {
+    const { name: given, sells = true } = location;
     const known = this.find(given);
     if (known?.sells && !sells)
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
@@ -110,11 +108,8 @@ export class ImportLocations {
     // These fields put no units anywhere, so an unknown name in them is no error.
     const notCarrying = given.locationsNotCarryingItem?.flatMap((name) => this.find(name)?.name ?? []);
     const binLocation = given.binLocation && this.find(given.binLocation)?.name;
-    const row = {
-      ...given,
-      ...(binLocation && { binLocation }),
-      ...(notCarrying && { locationsNotCarryingItem: notCarrying }),
-    };
+    const row = { ...given, ...(binLocation && { binLocation }) };
+    if (notCarrying) row.locationsNotCarryingItem = notCarrying;
     if (!row.stocks?.some(({ location }) => location !== defaultLocation)) return row;
     const stocks = new Map<string, RowStock>();
     for (const stock of row.stocks) {
@@ -135,10 +130,8 @@ export class ImportLocations {
     const coversDefault =
       shop?.listsAllLocations || perLocationColumns.some(({ name }) => name === defaultLocation);
     if ((coversDefault || !hasKnownItems) && !this.hasNonDefaultLocations) return [];
-    const advice =
-      columns.has("location") && !shop
-        ? phrase` If all rows name bins of one location, use ${jobRemedy("count")} with ${columnRemedy("location", "")}.`
-        : "";
+    const count = phrase` If all rows name bins of one location, use ${jobRemedy("count")} with ${columnRemedy("location", "")}.`;
+    const advice = columns.has("location") && !shop ? count : "";
     return this.added.flatMap(({ name }) => {
       if (this.#confirmedNames.has(nameKey(name))) return [];
       this.unknownNames.add(name);
@@ -150,10 +143,8 @@ export class ImportLocations {
   aliasProblem(item: ItemRow): Finding | undefined {
     const meansOther = (name: string): boolean => (this.find(name)?.name ?? name) !== name;
     const stock = item.places?.find((at) => onHand(at) > 0 && meansOther(at.location));
-    return (
-      stock &&
-      finding.invalidLocation`${{ item: item.name }} has a stock of ${onHand(stock)} at ${{ location: stock.location }}, which would count twice if that name meant another location. First empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${stock.location}`)}. Then repeat this import.`
-    );
+    if (stock === undefined) return undefined;
+    return finding.invalidLocation`${{ item: item.name }} has a stock of ${onHand(stock)} at ${{ location: stock.location }}, which would count twice if that name meant another location. First empty it: import a separate count of these items, with 0 under ${JSON.stringify(`on hand @ ${stock.location}`)}. Then repeat this import.`;
   }
 
   notFoundProblem(name: string, advice?: Phrase): Finding {

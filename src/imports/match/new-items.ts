@@ -47,13 +47,12 @@ export class NewItems {
       if (omitted.length > listedNamesMax) break;
     }
     const added = [...rows].sort((a, b) => a.line - b.line);
-    if (added.length === 0) return undefined;
+    if (added[0] === undefined) return undefined;
     const list = (fact: string, names: readonly string[]) =>
       phrase`${{ [fact]: names.slice(0, listedNamesMax) }}${names.length > listedNamesMax ? " and more" : ""}`;
     const addedNames = added.map(({ name }) => name);
-    return finding.similarTitle`The file adds ${list("added", addedNames)}, and has no row for your ${list("omitted", omitted)}. No skus tell them apart. If all added items are new, say ${newItemsRemedy}. If one is an existing item, give its row the name and options that the item has now. To rename an item, export the items and edit it there.`.at(
-      added[0]?.line,
-    );
+    const question = finding.similarTitle`The file adds ${list("added", addedNames)}, and has no row for your ${list("omitted", omitted)}. No skus tell them apart. If all added items are new, say ${newItemsRemedy}. If one is an existing item, give its row the name and options that the item has now. To rename an item, export the items and edit it there.`;
+    return question.at(added[0].line);
   }
 }
 

@@ -19,8 +19,7 @@ import {
   sourceKey,
   storedOptionDigests,
 } from "../interpret/item-source.ts";
-import type { CandidateItems } from "./candidate-items.ts";
-import { findBySku, skuTakenProblem } from "./key-match.ts";
+import { type CandidateItems, findBySku } from "./candidate-items.ts";
 import {
   hasOptionsOf,
   hasOtherSku,
@@ -28,6 +27,7 @@ import {
   isSameName,
   type MatchOutcome,
   productNameOf,
+  skuTakenProblem,
 } from "./row-match.ts";
 import type { RowQuestions } from "./row-questions.ts";
 

@@ -3,7 +3,7 @@
 import type { ItemSource } from "../../features/imports/sources.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import type { Pair } from "../cells/pair-list.ts";
-import type { Finding } from "../findings/finding.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import { appendCodeToName } from "../interpret/item-names.ts";
@@ -44,3 +44,6 @@ export const hasOptionsOf = (row: ItemFileRow, { links }: ItemRow): boolean =>
   statedOptionsOf(row).every(({ value }) =>
     links?.product?.options.some((own) => isSameName(own.value, value)),
   );
+
+export const skuTakenProblem = ({ sku = "", name }: ItemRow): Finding =>
+  finding.skuConflict`The sku ${{ sku }} belongs to ${{ name }}, but the row is about another item. Correct one of them.`;

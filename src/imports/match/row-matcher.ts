@@ -7,11 +7,11 @@ import type { ItemRow } from "../../market/tables/rows.ts";
 import { scientificNotationCodes } from "../cells/spoiled-codes.ts";
 import { Finding, finding, phrase, quoteCellText } from "../findings/finding.ts";
 import { changesOnlyStock, type Job } from "../findings/job.ts";
+import type { ExportedItem } from "../interpret/columns/exported-item.ts";
 import { type ItemFileRow, optionsLabel, variantName } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { buildOptionColumnsIdentity } from "../interpret/item-source.ts";
-import type { CandidateItems } from "./candidate-items.ts";
-import { matchByKeys } from "./key-match.ts";
+import { type CandidateItems, findBySku } from "./candidate-items.ts";
 import { createOptionMatcher } from "./option-matcher.ts";
 import {
   hasOptionsOf,
@@ -20,6 +20,7 @@ import {
   type MatchOutcome,
   productNameOf,
   type RowMatch,
+  skuTakenProblem,
   statedOptionsOf,
 } from "./row-match.ts";
 import type { RowQuestions } from "./row-questions.ts";
@@ -51,10 +52,9 @@ export function createRowMatcher(file: ItemFile, job: Job, market: string, quest
     // A row under `product,options` that has no name of its own is known by these two cells.
     const isNamedAfterProduct =
       product && options.length > 0 && name === variantName(product, optionsLabel(options));
+    const mayBeBuilt = isNamedAfterProduct && !row.exported && !file.shop;
     const identity =
-      isNamedAfterProduct && !row.exported && !file.shop
-        ? (optionColumnsIdentity ?? buildOptionColumnsIdentity(product, options, ""))
-        : optionColumnsIdentity;
+      optionColumnsIdentity ?? (mayBeBuilt && buildOptionColumnsIdentity(product, options, ""));
     return identity ? matchByOptions(row, identity, items) : matchByKeys(row, items, market);
   }
 
@@ -102,10 +102,8 @@ export function createRowMatcher(file: ItemFile, job: Job, market: string, quest
     const choices = Object.fromEntries(headings.map((heading) => [heading, heading]));
     const answer = questions.ask("item", row.line, choices, () => {
       const names = Array.from(named.values(), (item) => item?.name ?? "");
-      const cells = headings.map(
-        (heading, i) =>
-          `${names[i] ? quoteCellText(names[i]) : "an unknown one"} under ${quoteCellText(heading)}`,
-      );
+      const shown = names.map((one) => (one ? quoteCellText(one) : "an unknown one"));
+      const cells = headings.map((heading, i) => `${shown[i]} under ${quoteCellText(heading)}`);
       const list = { ...phrase`${cells.join(", and ")}`, facts: { headings, items: names } };
       return finding.itemConflict`The row names different items: ${list}. Correct the file, or choose the column that decides.`;
     });
@@ -126,4 +124,41 @@ function spoiledSkuProblem({ row, item }: RowMatch, items: CandidateItems): Find
   if (byId === undefined || items.sourceOf(byId, row.shopExportIdentity?.source.system ?? ""))
     return undefined;
   return finding.ambiguousItem`The row's product id is the sku of ${{ name: byId.name }}, so the row may duplicate that item. If the row is about that item, give the row and the item the same name or sku. If not, delete the column of ids.`;
+}
+
+/**
+ * Matches a row by its sku or its name. A row of this market's own export has its item's id, which comes first. Only
+ * such a row may replace the item's name and sku.
+ */
+export function matchByKeys(given: ItemFileRow, items: CandidateItems, market: string): RowMatch | Finding {
+  const { exported, ...row } = given;
+  const bySku = findBySku(row, items);
+  const byId = exported?.isFrom(market) ? items.withId(exported.id) : undefined;
+  if (exported && byId) return exportedRowProblem(given, exported, byId, items) ?? { row: given, item: byId };
+  // An earlier import may have called the item `Mug (mug-2)` or `Mug - Regular`.
+  const byFallbackName = items.withName(row.fallbackNames?.name);
+  const byName = byFallbackName ?? items.withName(row.possibleFormerName) ?? items.withName(row.name);
+  if (bySku && byName && bySku !== byName && !isCalled(bySku, row.name ?? "")) return skuTakenProblem(bySku);
+  const item = bySku ?? byName;
+  const names = byName && item === byName && { ...(byFallbackName && row.fallbackNames), name: byName.name };
+  return { row: { ...row, ...names }, item };
+}
+
+/** `exported.had("name", "Mug")` says whether the item was called `Mug` at the time of the export. */
+function exportedRowProblem(
+  row: ItemFileRow,
+  exported: ExportedItem,
+  item: ItemRow,
+  items: CandidateItems,
+): Finding | undefined {
+  const { name, sku } = row;
+  const [bySku = item, byName] = [findBySku(row, items), items.withName(name)];
+  const isRecognizable =
+    byName === item || exported.had("name", item.name) || (item.sku && exported.had("sku", item.sku));
+  if (!isRecognizable)
+    return finding.outdatedExport`${{ name: name ?? sku ?? "" }} was renamed since this file was exported. Export the items again, and edit the new file.`;
+  if (bySku !== item) return skuTakenProblem(bySku);
+  if (byName !== undefined && byName !== item && !exported.had("name", name))
+    return finding.skuConflict`There is another item ${{ item: byName.name }} already. Choose another name.`;
+  return undefined;
 }

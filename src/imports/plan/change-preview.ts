@@ -5,7 +5,12 @@ import { defaultLocation, onHand, stockAt } from "../../market/items/item-stock.
 import type { TermName } from "../../market/items/term-declarations.ts";
 import { importLimits } from "../findings/limits.ts";
 import type { TextField } from "../interpret/columns/exported-item.ts";
-import { formatLinkCell, formatPairsCell, type LinkColumn } from "../interpret/columns/link-columns.ts";
+import {
+  formatLinkCell,
+  formatPairsCell,
+  formatUsesCell,
+  type LinkColumn,
+} from "../interpret/columns/link-columns.ts";
 import type { ItemChange } from "./item-change.ts";
 import type { LinksChange } from "./link-comparison.ts";
 
@@ -25,15 +30,12 @@ interface ChangedValue {
 
 /** Formats the changed links as the cells of a spreadsheet. */
 function formatLinks({ product, uses }: LinksChange): Partial<Record<LinkColumn, string | null | undefined>> {
+  const withTerms = product?.terms && { product: { options: [], ...product } };
   return {
     ...(product !== undefined && { product: product?.name ?? null }),
     ...(product?.options && { options: formatPairsCell(product.options) ?? null }),
-    ...(product?.terms && {
-      productTerms: formatLinkCell("productTerms", { product: { options: [], ...product } }),
-    }),
-    ...(uses && {
-      uses: formatPairsCell(uses.map(({ name, units }) => ({ name, value: String(units) }))) ?? null,
-    }),
+    ...(withTerms && { productTerms: formatLinkCell("productTerms", withTerms) }),
+    ...(uses && { uses: formatUsesCell(uses) ?? null }),
   };
 }
 

@@ -11,7 +11,7 @@ import { Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import type { ItemFileRow, RowStock } from "../interpret/columns/item-row.ts";
 import { isCountSheet } from "../interpret/columns/quantity-meaning.ts";
-import type { StockDelta } from "./item-change.ts";
+import type { PlannedDeltas, StockDelta } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 import { describeStock } from "./stock-limits.ts";
 
@@ -34,14 +34,14 @@ export const requiresLocation = ({ location, file }: PlanContext): boolean =>
 
 /**
  * `counts` has at most one count for each location. `unstocked` are the locations of which the file says "not stocked",
- * and which lose only their free units. Returns undefined if the item waits for the user's answer.
+ * and which lose only their free units.
  */
 export function countedDeltas(
   item: ItemRow,
   counts: readonly Count[],
   unstocked: readonly string[],
   context: PlanContext,
-): StockDelta[] | Finding | undefined {
+): PlannedDeltas {
   if (waitsForLocation(item, counts, context)) return undefined;
   const deltas: StockDelta[] | Finding = uncountedDeltas(item, counts, context);
   if (deltas instanceof Finding) return deltas;

@@ -27,13 +27,14 @@ export class DeliveryNote {
   readonly earlier: AddedDelivery | undefined;
   /** The units of all rows, including those that match no item. */
   listedUnits = 0;
+  /** The units that are added to the items' stocks. */
+  receivedUnits = 0;
   readonly #name: string;
   readonly #listedByItemAndLocation = new Map<string, number>();
   readonly #digest = new HashSum();
   /** The digest that the rows would have at `default`. It is used only if they all have the same location. */
   readonly #digestAtDefault = new HashSum();
   readonly #listedLocations = new Set<string>();
-  #receivedUnits = 0;
 
   constructor(name: string, earlier: AddedDelivery | undefined) {
     this.#name = name;
@@ -63,11 +64,6 @@ export class DeliveryNote {
     }
   }
 
-  /** Records units that are added to an item's stock. */
-  receive(units: number): void {
-    this.#receivedUnits += units;
-  }
-
   /**
    * The digests that an earlier import of these rows may have stored. The first is stored now. It leaves out a note's
    * single location, which the user may choose differently the next time. Bazaar 1.0 stored the last.
@@ -79,7 +75,7 @@ export class DeliveryNote {
 
   get deliveryToStore(): StockDelivery {
     const [name, [contents]] = [this.#name, this.digests];
-    return { foldedName: foldDeliveryName(name), name, contents, units: this.#receivedUnits };
+    return { foldedName: foldDeliveryName(name), name, contents, units: this.receivedUnits };
   }
 
   /** Whether the name was used for other contents. Valid after all rows are in the digest. */

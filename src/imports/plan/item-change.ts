@@ -5,6 +5,7 @@ import type { ItemSource } from "../../features/imports/sources.ts";
 import type { ItemDefinition } from "../../market/definition/definition.ts";
 import { defaultLocation, stockAt } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
+import type { Finding } from "../findings/finding.ts";
 import type { LinksChange } from "./link-comparison.ts";
 
 /** Among the `texts`, `title` is the item's description and `topic` its category. In `terms`, `null` removes one. */
@@ -25,6 +26,9 @@ export interface StockDelta {
   readonly location: string;
   readonly delta: number;
 }
+
+/** Undefined if the item waits for the user's answer. */
+export type PlannedDeltas = StockDelta[] | Finding | undefined;
 
 /** The market compares each stock's counter `supplied`, and refuses if somebody has adjusted that stock since. */
 export function stockEdit(item: ItemRow, deltas: readonly StockDelta[]): ItemEdit {

@@ -10,7 +10,7 @@ import { openItemFile } from "../interpret/item-file.ts";
 import { testJob } from "../interpret/read-file.test-support.ts";
 import { type CandidateItems, indexCandidates } from "../match/candidate-items.ts";
 import { ImportLocations } from "../match/import-locations.ts";
-import { matchByKeys } from "../match/key-match.ts";
+import { matchByKeys } from "../match/row-matcher.ts";
 import { RowQuestions } from "../match/row-questions.ts";
 import type { ItemChange } from "./item-change.ts";
 import { planEdit } from "./item-comparison.ts";

@@ -10,7 +10,7 @@ import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import type { RowMatch } from "../match/row-match.ts";
 import { countedDeltas, countsOf } from "./counted-stock.ts";
-import { changeOf, type ItemChange, type StockDelta, stockEdit } from "./item-change.ts";
+import { changeOf, type ItemChange, type PlannedDeltas, type StockDelta, stockEdit } from "./item-change.ts";
 import { changedTerms, newItemTerms } from "./item-terms.ts";
 import { changedLinks } from "./link-comparison.ts";
 import type { PlanContext } from "./plan-context.ts";
@@ -22,7 +22,7 @@ export function planEdit({ row, item }: RowMatch, context: PlanContext): ItemCha
   const { columns } = context.file;
   const texts = changedTexts(row, item, columns);
   if (texts instanceof Finding) return texts;
-  const priceMinor = changedPrice(row, item, context.decimals);
+  const priceMinor = changedPrice({ row, item }, context.decimals);
   if (priceMinor instanceof Finding) return priceMinor;
   const links = changedLinks(row, item?.links, columns);
   if (links instanceof Finding) return links;
@@ -76,7 +76,7 @@ export function unknownItemProblem(
   return finding.unknownItem`There is no item ${item}, and ${reason} To skip such rows, say ${skipUnknown}.`;
 }
 
-function stockDeltas({ row, item }: RowMatch, context: PlanContext): StockDelta[] | Finding | undefined {
+function stockDeltas({ row, item }: RowMatch, context: PlanContext): PlannedDeltas {
   if (item === undefined)
     return rowQuantities(row).map(({ location, quantity }) => ({ location, delta: quantity }));
   if (row.exported) return editedDeltas(row, row.exported, item, context);

@@ -23,15 +23,11 @@ function parseTermCell(column: TermName, cell: string): TermValue | Finding {
     case "flag":
     case "setting":
       if (saysYesPattern.test(cell)) return true;
-      return saysNoPattern.test(cell)
-        ? null
-        : finding.invalidValue`"${column}" must be yes or no, not ${{ cell }}.`;
-    case "count": {
-      const limit = Number(cell);
-      return limit >= 1 && limit <= requestLimits.stockMax
-        ? limit
-        : finding.invalidValue`${{ cell }} is not a valid limit on units.`;
-    }
+      if (saysNoPattern.test(cell)) return null;
+      return finding.invalidValue`"${column}" must be yes or no, not ${{ cell }}.`;
+    case "count":
+      if (Number(cell) >= 1 && Number(cell) <= requestLimits.stockMax) return Number(cell);
+      return finding.invalidValue`${{ cell }} is not a valid limit on units.`;
     case "time":
       return parseIsoTime(cell) ?? finding.invalidValue`The time ${isoTimeAdvice}; got ${{ cell }}.`;
     case "text": {
@@ -81,10 +77,8 @@ export function newItemTerms(row: ItemFileRow): ItemTerms | Finding {
 }
 
 /** Refuses reversed sale dates, unless the item has them already, or had them at the export. */
-export function saleDatesProblem(
-  { exported, terms = {} }: ItemFileRow,
-  current: ItemTerms | undefined,
-): Finding | undefined {
+export function saleDatesProblem(row: ItemFileRow, current: ItemTerms | undefined): Finding | undefined {
+  const { exported, terms = {} } = row;
   const columns = ["availableFrom", "availableUntil"] as const;
   const times = columns.map((column) => parseIsoTime(terms[column] ?? ""));
   const [availableFrom = null, availableUntil = null] = times;

@@ -88,10 +88,7 @@ function changedProduct(
 function readOptions(pairs: readonly Pair[]): readonly Pair[] | Finding {
   if (pairs.length > optionsPerItem)
     return finding.invalidLink`An item can have at most ${optionsPerItem} options.`;
-  const options = pairs.map(({ name, value }) => ({
-    name: comparableText(name),
-    value: comparableText(value),
-  }));
+  const options = pairs.map((one) => ({ name: comparableText(one.name), value: comparableText(one.value) }));
   for (const { name, value } of options) {
     if (name === "" || value === "")
       return finding.invalidLink`The option ${{ option: name + value }} needs a name and a value, as in "size=42; color=red".`;
@@ -126,7 +123,7 @@ function readUses(pairs: readonly Pair[]): readonly NamedComponent[] | Finding {
   // A name without a value means one unit. A value that is no integer becomes 0, and is refused below.
   const uses = pairs.map(({ name, value }) => ({
     name,
-    units: /^\d*$/.test(value) ? Number(value === "" ? 1 : value) : 0,
+    units: /^\d*$/.test(value) ? Number(value || 1) : 0,
   }));
   const invalidUse = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
   if (invalidUse !== undefined)

@@ -120,9 +120,8 @@ function parcelCommand(
   const parts = share?.flatMap((line) => line.parts) ?? partsOfLines(parcel, lines);
   const { rest, exceeded } = takeFromPickList(restOfPickList, parts);
   if (command.location === undefined && parts.length > 0) command = { ...command, parts };
-  return (
-    repetitionProblem(parcel, parts, exceeded, sameText !== undefined) ?? { command, restOfPickList: rest }
-  );
+  const problem = repetitionProblem(parcel, parts, exceeded, sameText !== undefined);
+  return problem ?? { command, restOfPickList: rest };
 }
 
 function commandFromRows({ rows, state, packingView }: ImportedParcel): FulfillCommand | Finding {

@@ -1,18 +1,22 @@
 /**
  * Plans a delivery or a count. Several rows may be about one item, so they are collected by item and location, and each
  * item gets one change after the last row. Its reserved units are thus deducted once, and its limit holds for the sum.
+ *
+ * Rows of 3, 4 and 7 that count one item at one location may be three bins (14 units), two bins and their subtotal (7),
+ * or recounts of one bin (7). They are added up if they can only be different bins. Otherwise the user is asked: first
+ * for all items, and then for each that the answer does not fit.
  */
 
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { Finding, finding } from "../findings/finding.ts";
+import { totalHintPattern } from "../cells/total-words.ts";
+import { Finding, finding, type Phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { isSameName } from "../match/row-match.ts";
 import { type Count, countedDeltas, countsOf, requiresLocation } from "./counted-stock.ts";
-import { changeOf, type ItemChange, type StockDelta, stockEdit } from "./item-change.ts";
+import { changeOf, type ItemChange, type PlannedDeltas, stockEdit } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
-import { countedUnits, hasBin, sumOf } from "./repeated-counts.ts";
 import { describeStock, noOwnStockProblem, stockProblem } from "./stock-limits.ts";
 
 interface TalliedItem {
@@ -70,12 +74,10 @@ export function createStockTally(context: PlanContext) {
   return { needsItem, add, changes };
 }
 
-const byLocation = (counts: readonly Count[]) => Map.groupBy(counts, ({ location }) => location);
+const byLocation = (counts: Counts) => Map.groupBy(counts, ({ location }) => location);
 
-function receivedDeltas(
-  { line, item, counts }: TalliedItem,
-  { file, location, questions, delivery }: PlanContext,
-): StockDelta[] | Finding | undefined {
+function receivedDeltas({ line, item, counts }: TalliedItem, context: PlanContext): PlannedDeltas {
+  const { file, location, questions, delivery } = context;
   if (item.links?.hasNoStock) return noOwnStockProblem(item);
   if (item.links?.uses) file.rowWarnings.add(line, bundleWarning);
   const other = item.places?.find((place) => place.location !== defaultLocation && !place.isAside)?.location;
@@ -84,14 +86,11 @@ function receivedDeltas(
     return questions.ask("location", unplaced.line, {}, () => {
       return finding.missingLocation`${{ item: item.name }} is stocked at ${{ location: other }}, and the row names no location. Say where its units arrived, ${askForLocation(other)}.`;
     });
-  delivery?.receive(sumOf(counts));
+  if (delivery) delivery.receivedUnits += sumOf(counts);
   return Array.from(byLocation(counts), ([location, group]) => ({ location, delta: sumOf(group) }));
 }
 
-function talliedDeltas(
-  { item, counts, otherRows }: TalliedItem,
-  context: PlanContext,
-): StockDelta[] | Finding | undefined {
+function talliedDeltas({ item, counts, otherRows }: TalliedItem, context: PlanContext): PlannedDeltas {
   if (counts.length === 0 && !otherRows.some(hasCount)) return undefined;
   const groups = byLocation(counts);
   const unplaced = counts.find(({ lacksLocation }) => lacksLocation);
@@ -120,4 +119,72 @@ function totalOf(group: readonly Count[], item: ItemRow, context: PlanContext): 
   const quantity = countedUnits(group, () => describeStock(item, first.location), context);
   const onHandAtExport = group.find((one) => one.onHandAtExport !== undefined)?.onHandAtExport;
   return quantity === undefined ? undefined : { ...first, quantity, onHandAtExport };
+}
+
+type Counts = readonly Count[];
+
+/** The search for a subtotal tries at most this many sums. If there are more, the user is asked. */
+const sumsMax = 4_096;
+const listedCountsMax = 8;
+
+/** Whether a row names a bin, and not a total. */
+const hasBin = ({ bin = "" }: { readonly bin?: string }): boolean =>
+  bin !== "" && !totalHintPattern.test(bin);
+
+const sumOf = (counts: Counts): number => counts.reduce((sum, { quantity }) => sum + quantity, 0);
+
+/** Whether a count with units is the sum of one or more others. */
+function mayHaveSubtotal(counts: Counts): boolean {
+  const quantities = counts.map(({ quantity }) => quantity).filter((quantity) => quantity !== 0);
+  const sums = new Set([0]);
+  for (const quantity of quantities.sort((a, b) => a - b)) {
+    if (sums.has(quantity) || sums.size > sumsMax) return true;
+    for (const sum of [...sums]) sums.add(sum + quantity);
+  }
+  return false;
+}
+
+function hasOneMeaning(counts: Counts): boolean {
+  if (counts.length === 1 || sumOf(counts) === 0) return true;
+  const bins = new Set(counts.filter(hasBin).map(({ bin }) => bin));
+  return bins.size === counts.length && !mayHaveSubtotal(counts);
+}
+
+const ruleLabels = {
+  add: "Add all rows",
+  last: "A later row recounts the same bin",
+  parts: "One row is the total of the others",
+};
+
+/** Returns undefined if the rule does not fit. An answer for all items must leave no further doubt. */
+function unitsByRule(rule: string | undefined, counts: Counts, isForAll: boolean): number | undefined {
+  if (rule === "add") return sumOf(counts);
+  const latest = [...new Map(counts.map((count) => [count.bin, count])).values()];
+  if (rule === "last" && latest.length < counts.length && (!isForAll || hasOneMeaning(latest)))
+    return sumOf(latest);
+  // A real bin may hold as much as all others together.
+  const totals = isForAll ? counts.filter((count) => !hasBin(count)) : counts;
+  const half = sumOf(counts) / 2;
+  return rule === "parts" && totals.some(({ quantity }) => quantity === half) ? half : undefined;
+}
+
+/** Returns undefined if the counts wait for the user's answer. `stock` names their item and location. */
+function countedUnits(counts: Counts, stock: () => Phrase, context: PlanContext): number | undefined {
+  if (hasOneMeaning(counts)) return sumOf(counts);
+  const line = counts[0]?.line ?? 0;
+  const word = () => {
+    const listed = counts.slice(0, listedCountsMax).map((one) => `${one.quantity} in line ${one.line}`);
+    return finding.repeatedCount`${stock()} has ${listed.join(", ")}${counts.length > listed.length ? " and more" : ""}, which may be bins, recounts or subtotals. How do they add up? If no choice fits, leave one row for each bin.`;
+  };
+  const id = `rows-${line}`;
+  if (!context.job.answers.has(id)) {
+    const rule = context.questions.ask("rows", line, { ...ruleLabels, each: "Ask about each item" }, word);
+    const units = unitsByRule(rule, counts, true);
+    if (rule === undefined || units !== undefined) return units;
+  }
+  const labels = Object.entries(ruleLabels).flatMap(([rule, label]) => {
+    const units = unitsByRule(rule, counts, false);
+    return units === undefined ? [] : [[rule, { label, units }] as const];
+  });
+  return unitsByRule(context.questions.ask(id, line, Object.fromEntries(labels), word), counts, false);
 }

@@ -20,7 +20,7 @@ import { columnRemedy } from "../interpret/columns/item-fields.ts";
 import type { ItemFileRow } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { normalizeHeading } from "../map/heading-key.ts";
-import { isCalled } from "../match/row-match.ts";
+import { isCalled, type RowMatch } from "../match/row-match.ts";
 
 /** Maps each text of an item, as the market calls it, to its field in a row. */
 const rowFields = { name: "name", title: "description", topic: "category", sku: "sku" } as const;
@@ -89,11 +89,8 @@ export function otherNameFinding(row: ItemFileRow, item: ItemRow, file: ItemFile
 }
 
 /** Returns the new price in minor units, such as cents, or undefined if the price stays. */
-export function changedPrice(
-  { priceMinor, exported }: ItemFileRow,
-  item: ItemRow | undefined,
-  decimals: number,
-): number | undefined | Finding {
+export function changedPrice({ row, item }: RowMatch, decimals: number): number | undefined | Finding {
+  const { priceMinor, exported } = row;
   const oldPrices = [item?.priceMinor, exported?.priceMinor];
   if (priceMinor === undefined || oldPrices.includes(priceMinor)) return undefined;
   if (priceMinor > requestLimits.priceMinorMax) return finding.invalidValue`The price is too high.`;

@@ -142,7 +142,7 @@ export const api = featureApi({
       reply: data(importSummarySchema),
       errors: [fileRefusedError, "outcome-unknown", "internal"],
       refusalsOf: ["stage-import", "commit-import"],
-      handle: (call, slot: ImportSlot) => importItems(call, slot),
+      handle: importItems,
     }),
   ],
   refusals: {

@@ -27,9 +27,8 @@ function checkUploadHeaders(http: NodeHttpContext): Problem | undefined {
   const encoding = headerValue(request, "content-encoding");
   if (encoding !== undefined && encoding.toLowerCase() !== "identity")
     return problem("unsupported-media-type", "Send the file without Content-Encoding.");
-  return Number(headerValue(request, "content-length")) > importLimits.fileBytes
-    ? fileTooLargeProblem
-    : undefined;
+  const length = Number(headerValue(request, "content-length"));
+  return length > importLimits.fileBytes ? fileTooLargeProblem : undefined;
 }
 
 /** If the upload is unusable, this answers the request, and resolves to `undefined`. */

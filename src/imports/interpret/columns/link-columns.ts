@@ -17,21 +17,17 @@ export type LinkColumn = (typeof linkColumns)[number];
 export const formatPairsCell = (pairs: readonly Pair[] = []): string | undefined =>
   writePairs(pairs) || undefined;
 
+export const formatUsesCell = (uses: readonly { name?: string; units: number }[] = []): string | undefined =>
+  formatPairsCell(uses.map(({ name = "", units }) => ({ name, value: String(units) })));
+
 /** Returns `undefined` for an empty cell. */
 export function formatLinkCell(column: LinkColumn, links: ItemLinks | undefined): string | undefined {
-  switch (column) {
-    case "product":
-      return links?.product?.name;
-    case "options":
-      return formatPairsCell(links?.product?.options);
-    case "productTerms":
-      return formatPairsCell(
-        termNames.flatMap((term) => {
-          const value = formatSaleTermCell(term, links?.product?.terms);
-          return value === undefined ? [] : [{ name: canonicalHeading(term), value }];
-        }),
-      );
-    case "uses":
-      return formatPairsCell(links?.uses?.map(({ name = "", units }) => ({ name, value: String(units) })));
-  }
+  if (column === "product") return links?.product?.name;
+  if (column === "options") return formatPairsCell(links?.product?.options);
+  if (column === "uses") return formatUsesCell(links?.uses);
+  const pairs = termNames.flatMap((term) => {
+    const value = formatSaleTermCell(term, links?.product?.terms);
+    return value === undefined ? [] : { name: canonicalHeading(term), value };
+  });
+  return formatPairsCell(pairs);
 }

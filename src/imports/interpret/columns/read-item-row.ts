@@ -53,9 +53,8 @@ export function readItemRow(
   warn: AddRowWarning,
 ): ItemFileRow | Finding | undefined {
   const { mark, currency } = format;
-  const isUncomputed = (cell: string): boolean => cell.includes(uncomputedFormula);
-  if (Object.values(cells).some(isUncomputed) || locationCells.some(({ cell }) => isUncomputed(cell)))
-    return formulaProblem("cell", uncomputedFormula);
+  const allCells = [...Object.values(cells), ...locationCells.map(({ cell }) => cell)];
+  if (allCells.some((cell) => cell.includes(uncomputedFormula))) return formulaProblem("", uncomputedFormula);
   const allTexts: Partial<Record<(typeof textFields)[number], string>> = {};
   for (const field of textFields) {
     const text = cells[field] ? readText(field, cells[field], warn) : undefined;

@@ -60,10 +60,7 @@ const rules: readonly (readonly [heading: RegExp, free: RegExp, restricts?: RegE
 ];
 
 /** No rule sets a field whose column the user has named. If that is the rule's first field, it sets none. */
-export const findRestrictions = (
-  headings: readonly string[],
-  answers: UserColumnMapping,
-): RestrictionColumn[] =>
+export const findRestrictions = (headings: string[], answers: UserColumnMapping): RestrictionColumn[] =>
   headings.flatMap((heading, columnIndex) => {
     const key = headingKey(heading);
     const [, free, restricts, all = []] = rules.find(([pattern]) => pattern.test(key)) ?? [];

@@ -36,9 +36,8 @@ const matchOptions = (cell: string, pattern: RegExp) =>
 function addSurcharge(price: string, { cell }: ShopRow): string {
   if (cell("surcharge") === "") return price;
   const minusSign = /(?<=^\D{0,5})[-−]/;
-  const amounts = [price, cell("surcharge").replace(minusSign, "").replace(/^\+/, "")].map(
-    stripNumberFormatting,
-  );
+  const surcharge = cell("surcharge").replace(minusSign, "").replace(/^\+/, "");
+  const amounts = [price, surcharge].map(stripNumberFormatting);
   const [currency, otherCurrency] = new Set(amounts.flatMap((one) => one.currency ?? []));
   const [base, extra] = amounts.map(
     ({ number }) =>

@@ -74,6 +74,8 @@ interface Variant extends Readonly<Record<"name" | "sku" | "label", string>> {
   readonly hasQuantity: boolean;
 }
 
+const missingVariantsWarning = finding.adjustedValue`The file has no rows for the product's variants, so it becomes one item.`;
+
 const keyOf = (text = ""): string => nameKey(toSingleLine(text));
 const hasPrice = ({ price, priceMinor }: FieldTexts): boolean => Boolean(price || priceMinor);
 const meansUntracked = (tracking: string): boolean =>
@@ -128,21 +130,15 @@ export function groupedRows(layout: RowLayout): ShopReader<ShopItem | undefined>
       const cells = isUntracked ? { ...row.cells, quantity: "" } : row.cells;
       if (product === undefined && isVariant && !(table && cells.name)) row.warn(missingProductWarning);
       if (product === undefined || !(isVariant || cells.name)) return table ? undefined : { id: "", cells };
-      product.role ??= roleOf(
-        product,
-        [...product.keys].flatMap((one) => variantsByKey.get(one) ?? []),
-        layout,
-      );
+      const variants = () => [...product.keys].flatMap((one) => variantsByKey.get(one) ?? []);
+      product.role ??= roleOf(product, variants(), layout);
       // Such an id is not meant for people, so it is appended to no name.
       const internal = (...parts: (string | undefined)[]) => ({
         id: composeId(key, ...parts),
         codeIfNameTaken: "",
       });
       if (product.role === "item") {
-        if (meets(row, layout.declaresVariants))
-          row.warn(
-            finding.adjustedValue`The file has no rows for the product's variants, so it becomes one item.`,
-          );
+        if (meets(row, layout.declaresVariants)) row.warn(missingVariantsWarning);
         if (row.cell(...handle) !== "" && !(table && cells.sku)) return { id: product.id, cells };
         return table ? undefined : { ...internal(cells.sku), cells };
       }
@@ -154,11 +150,7 @@ export function groupedRows(layout: RowLayout): ShopReader<ShopItem | undefined>
   };
 }
 
-function roleOf(
-  { cells, hasOwnRow, tracking }: Product,
-  variants: readonly Variant[],
-  { table }: RowLayout,
-): Role {
+function roleOf({ cells, hasOwnRow, tracking }: Product, variants: Variant[], { table }: RowLayout): Role {
   if (variants.length === 0) return "item";
   if (table) {
     // A `Cap` in only one size is no variant, and neither is a named row whose parent has a price of its own.

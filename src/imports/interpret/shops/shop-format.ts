@@ -143,11 +143,10 @@ export const ambiguousParent = (parent: string, exampleId: string): Finding =>
 
 export const productRowSkipReason = "it is a product, whose variants are the items";
 export const missingProductWarning = finding.adjustedValue`The variant's product is not in the file, so it is read as an item by itself.`;
+const poolWarning = finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`;
 
 /** Turns a product's row into a *pool*: an item that cannot be ordered, and holds the stock that its variants share. */
 export function poolItem({ warn }: ShopRow, item: ShopItem): ShopItem {
-  warn(
-    finding.adjustedValue`The variants share the product's stock, so that stock is imported as a retired item, which its variants use.`,
-  );
+  warn(poolWarning);
   return { ...item, cells: { ...item.cells, price: "0", retired: "yes" }, isPool: true };
 }

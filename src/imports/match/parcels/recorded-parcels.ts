@@ -86,9 +86,8 @@ export function agreesWithStatedQuantity({ state, rows }: ImportedParcel, lines:
   const units = sum(lines.map(({ quantity }) => quantity));
   const needsShipping = (index: number) => state.order.details?.shipping?.some(({ line }) => line === index);
   const others = sum(state.order.lines.map(({ quantity }, index) => (needsShipping(index) ? 0 : quantity)));
-  return [units, units + others].some(
-    (total) => sum(stated) === total || stated.every((one) => one === total),
-  );
+  const isStated = (total: number) => sum(stated) === total || stated.every((one) => one === total);
+  return isStated(units) || isStated(units + others);
 }
 
 /** Returns the parcels with the rows' units that staff have recorded without a text, which the rows may supply. */
