@@ -168,6 +168,13 @@ async function surveyRows(
   return options.decimalMark ?? marks?.result() ?? ".";
 }
 
+/** The column of quantities that a reply names, if a shop's format prefers it to the mapped one. */
+function countedColumn({ shop, mapping, firstCells }: TableHeader): (readonly ["quantity", number])[] {
+  const headings = mapping.named.byField.has("quantity") ? [] : (shop?.format.countedHeadings ?? []);
+  const index = headings.map((one) => shop?.columnIndexOf(one) ?? -1).find((i) => firstCells.has(i));
+  return index === undefined ? [] : [["quantity", index]];
+}
+
 function describe(table: ItemTable, doubts: ItemDoubt[], alsoRead: number[] = []): Promise<ColumnTable> {
   const { vocabulary, mapping, perLocationColumns, restrictions, shop, headings } = table.header;
   const otherMeanings = new Map(
