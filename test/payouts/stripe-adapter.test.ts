@@ -1,10 +1,10 @@
-/** The adapter for Stripe against the mock's inquiries, currencies and rate limit. */
+/** The adapter for Stripe against the mock's disputes, partial captures, currencies and rate limit. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { stocks } from "../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { sum } from "./provider-books.ts";
-import { openStripeShop, type StripeShop } from "./stripe-shop.ts";
+import { done, openStripeShop, type StripeShop } from "./stripe-shop.ts";
 
 const transfers = ({ refunds }: Session): number[] => refunds.map(({ amount }) => amount);
 
@@ -19,9 +19,9 @@ async function sellAndRefund(shop: StripeShop, session = shop.charge(6_400)) {
   return { session, number, payOut };
 }
 
-test("a payment is refunded during an inquiry, and no refund is requested after a chargeback", async (t) => {
+test("a refund is requested only if the payment's dispute has given the buyer no money", async (t) => {
   const shop = await openStripeShop(t);
-  for (const [dispute, outcome, paid] of [
+  for (const [dispute, outcome, paid, prevention] of [
     ["warning_needs_response", "settled", [1_000]],
     ["warning_under_review", "settled", [1_000]],
     ["warning_closed", "settled", [1_000]],
@@ -29,16 +29,37 @@ test("a payment is refunded during an inquiry, and no refund is requested after 
     ["needs_response", "refused", []],
     ["under_review", "refused", []],
     ["lost", "refused", []],
-    ["prevented", "refused", []],
+    ["prevented", "settled", [1_000], "block"],
+    ["prevented", "refused", [], "resolution"],
   ] as const) {
     const { session, payOut } = await sellAndRefund(shop);
-    session.dispute = dispute;
+    Object.assign(session, { dispute, prevention });
     shop.standIn.refundRepliesByKey.clear();
     assert.deepEqual(
       [dispute, await payOut(), await payOut(), transfers(session), shop.standIn.refundRepliesByKey.size],
       [dispute, outcome, outcome, paid, paid.length],
     );
   }
+});
+
+test("the released rest of a partial capture is no refund", async (t) => {
+  const shop = await openStripeShop(t);
+  for (const asRefund of [true, false])
+    for (const amount of [400, 1_000, 3_600]) {
+      const { session, number, payOut } = await sellAndRefund(shop);
+      session.released = { amount, asRefund };
+      assert.deepEqual([await payOut(), await payOut(), transfers(session)], ["settled", "settled", [1_000]]);
+      await done(shop.market.cancelOrder(number));
+      assert.deepEqual([await payOut(), transfers(session)], ["settled", [1_000, 5_400]]);
+    }
+
+  await t.test("staff see a purchase while a pending refund cannot be told from the rest", async () => {
+    const { session, payOut } = await sellAndRefund(shop);
+    Object.assign(session, { released: { amount: 1_000, asRefund: false }, nextRefund: "pending" });
+    assert.deepEqual([await payOut(), await payOut()], ["no-payment", "no-payment"]);
+    shop.standIn.endRefunds(session, "succeeded");
+    assert.deepEqual([await payOut(), transfers(session)], ["settled", [1_000]]);
+  });
 });
 
 test("a payment in another currency than the market's stops the purchase's payouts", async (t) => {

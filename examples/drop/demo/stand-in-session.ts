@@ -44,6 +44,13 @@ export interface Session {
   serverError?: "before" | "after" | undefined;
   /** The status of the payment's dispute. One that begins with `warning_` is an inquiry, the others are chargebacks. */
   dispute?: Stripe.Dispute.Status;
+  /** How a `prevented` dispute has ended. A resolution has paid the buyer back, and a block has not. */
+  prevention?: "block" | "resolution";
+  /**
+   * What was authorized beyond the session's total, and released by the capture. `asRefund` says that the capture used
+   * an API version before 2025-03-31, which records the release as a Refund.
+   */
+  released?: { readonly amount: number; readonly asRefund: boolean };
   discount: number;
   recipient?: object;
   state: "open" | "expired" | "processing" | "failed" | "paid" | "refunded";
@@ -133,7 +140,7 @@ export function toStripePaymentIntent(
     id,
     object: "payment_intent",
     status: intentStatusByState[state],
-    amount: sessionTotalMinor(session),
+    amount: sessionTotalMinor(session) + (session.released?.amount ?? 0),
     amount_received: amountReceived(session),
     currency: session.currency,
     metadata,
@@ -141,8 +148,45 @@ export function toStripePaymentIntent(
 }
 
 /** Whether the payment's dispute, if any, allows a refund. An inquiry takes no money, and a won dispute returns it. */
-export const isRefundable = ({ dispute }: Session): boolean =>
-  dispute === undefined || dispute === "won" || dispute.startsWith("warning_");
+export const isRefundable = ({ dispute, prevention }: Session): boolean =>
+  dispute === undefined || dispute === "won" || dispute.startsWith("warning_") || prevention === "block";
+
+export function toStripeDisputes(session: Session): readonly object[] {
+  const { dispute: status, prevention } = session;
+  if (status === undefined) return [];
+  const case_type = prevention ?? (status.startsWith("warning_") ? "inquiry" : "chargeback");
+  const hasTakenMoney = case_type === "chargeback" || case_type === "resolution";
+  const withdrawal = { object: "balance_transaction", amount: -amountReceived(session) };
+  const reinstatement = { ...withdrawal, amount: amountReceived(session) };
+  const balance_transactions = status === "won" ? [withdrawal, reinstatement] : [withdrawal];
+  return [
+    {
+      object: "dispute",
+      status,
+      is_charge_refundable: isRefundable(session),
+      payment_method_details: { type: "card", card: { case_type } },
+      balance_transactions: hasTakenMoney ? balance_transactions : [],
+    },
+  ];
+}
+
+/** Returns the payment's Refunds, newest first. With `expands`, each contains its balance transaction instead of an id. */
+export function toStripeRefunds(session: Session, expands: boolean): readonly object[] {
+  const { payment: payment_intent, currency, released, refunds } = session;
+  const booked = (refund: Refund, reporting_category: string): object => {
+    const id = refund.id.replace("re_", "txn_");
+    const transaction = expands ? { id, object: "balance_transaction", reporting_category } : id;
+    return {
+      object: "refund",
+      ...refund,
+      balance_transaction: refund.status === "pending" ? null : transaction,
+    };
+  };
+  const listed = refunds.map((one) => booked(one, "refund")).reverse();
+  if (!released?.asRefund) return listed;
+  const release = { id: `re_rest_${payment_intent}`, payment_intent, amount: released.amount, currency };
+  return [...listed, booked({ ...release, status: "succeeded" }, "partial_capture_reversal")];
+}
 
 /** Returns the session in Stripe's format. With `expands`, it contains the PaymentIntent instead of its id. */
 export function toStripeSession(session: Session, expands = false): object {

@@ -19,7 +19,9 @@ import {
   type Refund,
   type Session,
   sessionTotalMinor,
+  toStripeDisputes,
   toStripePaymentIntent,
+  toStripeRefunds,
   toStripeSession,
 } from "./stand-in-session.ts";
 
@@ -157,15 +159,9 @@ export class StripeStandIn {
       case "GET /v1/payment_intents/":
         return objectOrNotFound(toStripePaymentIntent(session));
       case "GET /v1/refunds":
-        return listReply(session.refunds.toReversed());
-      case "GET /v1/disputes": {
-        const dispute = {
-          object: "dispute",
-          status: session.dispute,
-          is_charge_refundable: isRefundable(session),
-        };
-        return listReply(session.dispute ? [dispute] : []);
-      }
+        return listReply(toStripeRefunds(session, form.get("expand[0]") === "data.balance_transaction"));
+      case "GET /v1/disputes":
+        return listReply(toStripeDisputes(session));
       case "POST /v1/refunds": {
         const first = this.refundRepliesByKey.get(key) ?? {
           request: `${form}`,

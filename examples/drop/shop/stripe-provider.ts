@@ -21,9 +21,13 @@ function isComparable({ intent }: Payment, { currency }: Order): boolean {
   return intent.currency === currency.toLowerCase();
 }
 
-/** An inquiry, whose status begins with `warning_`, has taken no money. A chargeback has, unless it was won. */
-const allowsRefund = ({ status, is_charge_refundable }: Stripe.Dispute): boolean =>
-  status === "won" || status === "warning_closed" || (status.startsWith("warning_") && is_charge_refundable);
+/** An inquiry, whose status begins with `warning_`, has taken no money. Neither has a dispute that Stripe has blocked. */
+function allowsRefund(dispute: Stripe.Dispute): boolean {
+  const { status, payment_method_details: details, balance_transactions: taken } = dispute;
+  if (status === "won" || status === "warning_closed") return true;
+  const isBlocked = status === "prevented" && details?.card?.case_type === "block" && taken.length === 0;
+  return (isBlocked || status.startsWith("warning_")) && dispute.is_charge_refundable;
+}
 
 export function stripeProvider(stripe: Stripe, market: BazaarClient) {
   async function readPayment(id: string): Promise<Payment | undefined> {
@@ -31,10 +35,18 @@ export function stripeProvider(stripe: Stripe, market: BazaarClient) {
     const intent = await stripe.paymentIntents.retrieve(id).catch(refusal);
     if (intent instanceof Error) return undefined;
     const refunds = [];
-    for await (const one of stripe.refunds.list({ payment_intent: id, limit: 100 })) {
+    // Before API version 2025-03-31, a partial capture releases the rest as a Refund, which gives nothing back.
+    const rest = intent.amount - intent.amount_received;
+    const expand = rest > 0 ? ["data.balance_transaction"] : [];
+    for await (const one of stripe.refunds.list({ payment_intent: id, limit: 100, expand })) {
       const failed = one.status === "failed" || one.status === "canceled";
       const acknowledged = one.metadata?.acknowledged !== undefined;
-      refunds.push({ id: one.id, amountMinor: one.amount, failed, acknowledged });
+      const booked = one.balance_transaction;
+      // Only its balance transaction tells a refund of this amount from the release.
+      if (!booked && !failed && one.amount === rest) return undefined;
+      const isRelease =
+        typeof booked === "object" && booked?.reporting_category === "partial_capture_reversal";
+      refunds.push({ id: one.id, amountMinor: isRelease ? 0 : one.amount, failed, acknowledged });
     }
     return { id, receivedMinor: intent.amount_received, refunds, intent };
   }
