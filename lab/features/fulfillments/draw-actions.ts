@@ -245,7 +245,7 @@ function drawOrderChange(
         number,
         refundMinor: drawRefund(schedule, order),
         target: schedule.pick(refundTargets),
-        mark: { ...schedule.pick(marks), ...schedule.pick(references) },
+        mark: drawRefundMark(schedule),
       };
     case "correct":
       return drawCorrection(schedule, number, order);
@@ -267,6 +267,12 @@ function drawUnits(schedule: Schedule, units: readonly Unit[]): readonly LineUni
     line,
     quantity: length,
   }));
+}
+
+/** A refund with a reference must say whether it was paid elsewhere. */
+function drawRefundMark(schedule: Schedule): PaymentMark {
+  const mark = { ...schedule.pick(marks), ...schedule.pick(references) };
+  return mark.reference === undefined ? mark : { paidElsewhere: true, ...mark };
 }
 
 const drawRefund = (schedule: Schedule, { balanceMinor }: Order): number =>

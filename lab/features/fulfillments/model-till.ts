@@ -33,8 +33,7 @@ export interface Refund {
 /** A refund or reversal in the feed, with the amount that a reader pays if it does not know `paidElsewhere`. */
 export type Payout = readonly [refundId: number | undefined, amountMinor: number];
 
-export const isPaidElsewhere = ({ mark }: Refund): boolean =>
-  mark.paidElsewhere ?? mark.reference !== undefined;
+export const isPaidElsewhere = ({ mark }: Refund): boolean => mark.paidElsewhere === true;
 
 export class Till {
   readonly refunds: Refund[] = [];

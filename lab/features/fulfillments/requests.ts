@@ -75,6 +75,7 @@ function unconditionalRequest(clients: Clients, action: Action): Request {
       return jsonRequest("POST", `/orders/${number}/exchange`, {
         ...back,
         return: back.lines,
+        adjustments: [],
         ...basket,
         offer,
       });
