@@ -22,6 +22,7 @@ function toReportedOrder(order: Order): ReportedOrder {
     secret,
     returns,
     adjustments,
+    spreadsIncludedTax,
     refunds,
     refundBreakdown,
     refundPaidElsewhere,

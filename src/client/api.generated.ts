@@ -253,6 +253,8 @@ export interface components {
             readonly reference?: string;
             readonly customer?: string;
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
+            /** @description True if an included tax without `line` and `of` is in every price that has no tax of its own. In orders of release 1.0 and earlier, it is in the goods only. */
+            readonly spreadsIncludedTax?: boolean;
             /** @description What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`. */
             readonly grandTotalMinor?: number;
             /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again. */
@@ -369,10 +371,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
         } | {
             readonly sku: string;
@@ -408,10 +410,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
         } | {
             /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
@@ -445,10 +447,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
         } | {
             readonly name: string;
@@ -663,10 +665,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
             /** @description The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused. */
             readonly grandTotalMinor?: number;
@@ -1711,10 +1713,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
             /** @description The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused. */
             readonly differenceMinor?: number;
@@ -1805,7 +1807,7 @@ export interface components {
             readonly line?: number;
             readonly included?: boolean;
             /** @enum {string} */
-            readonly of?: "shipping";
+            readonly of?: "shipping" | "goods" | "order";
             readonly taxableMinor?: number;
         };
         /** @description This object divides a refund into its parts. They add up to the refund's `refundMinor`, if you leave out the taxes that are marked `included`. */

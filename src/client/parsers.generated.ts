@@ -129,7 +129,7 @@ export const optionalOfAdjustment = {
   label: f.text,
   line: f.integer,
   included: f.flag,
-  of: f.word<"shipping">,
+  of: f.word<"shipping" | "goods" | "order">,
   taxableMinor: f.integer,
 };
 
@@ -302,6 +302,7 @@ export function parseBalance(value: unknown) {
 
 export const optionalOfOrder = {
   adjustments: f.each(f.nested(parseAdjustment)),
+  spreadsIncludedTax: f.flag,
   refundMinor: f.integer,
   refundId: f.integer,
   refundBreakdown: f.nested(parseRefundBreakdown),
@@ -1755,7 +1756,7 @@ export const changeParsers = {
 
 /** The fields that explain a refusal, keyed by its reason. */
 export const refusalDetails = {
-  "malformed": { parsers: {}, required: [] },
+  "malformed": { parsers: {field: f.text, minimum: f.number, maximum: f.number}, required: [] },
   "unauthorized": { parsers: {}, required: [] },
   "invalid-token": { parsers: {}, required: [] },
   "forbidden": { parsers: {}, required: [] },
@@ -1777,6 +1778,7 @@ export const refusalDetails = {
   "outcome-unknown": { parsers: {}, required: [] },
   "insufficient-stock": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, held: f.number, usedBy: f.text, committed: f.number, location: f.text}, required: ["name","requested","available"] },
   "no-own-stock": { parsers: {name: f.text, line: f.number}, required: ["name"] },
+  "period-reversed": { parsers: {availableFrom: f.text, availableUntil: f.text}, required: ["availableFrom","availableUntil"] },
   "not-a-variant": { parsers: {name: f.text}, required: ["name"] },
   "uses-nested": { parsers: {name: f.text}, required: ["name"] },
   "uses-repeated": { parsers: {name: f.text}, required: ["name"] },
@@ -1790,7 +1792,7 @@ export const refusalDetails = {
   "customer-required": { parsers: {name: f.text, line: f.number}, required: ["name"] },
   "customer-limit": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, product: f.text}, required: ["name","requested","available"] },
   "price-changed": { parsers: {name: f.text, line: f.number, priceMinor: f.number, limitMinor: f.number}, required: ["name","priceMinor","limitMinor"] },
-  "invalid-adjustments": { parsers: {why: f.text}, required: ["why"] },
+  "invalid-adjustments": { parsers: {why: f.text, grandTotalMinor: f.number, expectedMinor: f.number}, required: ["why"] },
   "side-not-allowed": { parsers: {type: f.text}, required: ["type"] },
   "nothing-to-write-off": { parsers: {}, required: [] },
   "already-cancelled": { parsers: {order: f.number}, required: ["order"] },

@@ -133,6 +133,8 @@ export const surrendersSince = 15;
  * - Hidden items are hidden from the strangers of an open market.
  * - An erasure can be refused while an order is unshipped or a refund unpaid.
  * - A parcel can name the older orders that its pick list leaves units for.
+ * - A confirmation keeps its payment, and one with a wrong grand total can be corrected.
+ * - A tax can name the goods or the whole order. An included tax that names no part is in every untaxed price.
  */
 export const safeDefaultsSince = 16;
 

@@ -114,6 +114,14 @@ export const stockCases: Cases = {
     await a.ok("PATCH /stocks/FishCo", { sku: a.unused });
     await a.retry();
   },
+  "period-reversed": after(
+    (a) => a.ok(a.route, { availableFrom: "2098-01-01T00:00:00Z" }),
+    corrected(
+      () => ({ availableUntil: "2097-01-01T00:00:00Z" }),
+      /Send both availableFrom and availableUntil, or null/,
+      () => ({ availableFrom: null }),
+    ),
+  ),
   "not-a-variant": async (a) => {
     await a.editItem({ product: null });
     const options = { size: "42" };

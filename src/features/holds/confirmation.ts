@@ -2,6 +2,7 @@
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
+import type { Market } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
@@ -37,12 +38,18 @@ export function checkHoldVersion(
   return holdChangedRefusal(hold);
 }
 
-export function checkConfirmation(hold: HoldRow, request: Confirmation): ConfirmationMismatch | undefined {
+export function checkConfirmation(
+  market: Market,
+  hold: HoldRow,
+  request: Confirmation,
+): ConfirmationMismatch | undefined {
   const refusal = checkHoldVersion(hold, request) ?? adjustmentsRefusal(hold.lines, request);
   if (refusal !== undefined || request.grandTotalMinor === undefined) return refusal;
   const grandTotalMinor = grandTotal({ ...hold, details: request });
-  return grandTotalMinor === request.grandTotalMinor
-    ? undefined
+  const expectedMinor = request.grandTotalMinor;
+  if (grandTotalMinor === expectedMinor) return undefined;
+  return holdRules.of(market).blamesAdjustments
+    ? { reason: "invalid-adjustments", why: "grand-total", grandTotalMinor, expectedMinor }
     : { ...holdChangedRefusal(hold), grandTotalMinor };
 }
 

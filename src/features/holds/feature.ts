@@ -12,6 +12,7 @@ import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { tableIndexOf } from "../../market/state/market.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
@@ -129,7 +130,7 @@ const confirmCommand = command({
   ...commandDefaults,
   kind: "confirm-hold",
   code: 13,
-  since: journalSince,
+  since: (request) => Math.max(journalSince, minRulesForAdjustments(request)),
   body: confirmationBody,
   affects(request, writeSet) {
     affectsHeldItems(request, writeSet);

@@ -17,6 +17,7 @@ import { type Market, tableIndexOf } from "../../market/state/market.ts";
 import { type AnyRefusal, asTransient, refusal, reply } from "../../market/state/reply.ts";
 import { loadJournalRow, loadOrderState, type Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
@@ -234,7 +235,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   const { reference, order } = request;
   const earlier = paymentRefusalCause(hold, reference);
   if (earlier !== undefined) return answerForRefusedPayment(hold, earlier);
-  const changed = checkConfirmation(hold, request);
+  const changed = checkConfirmation(transaction.market, hold, request);
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
@@ -257,7 +258,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
 const settleCommand = command({
   kind: "settle-hold",
   code: 120,
-  since: salesSince,
+  since: (request) => Math.max(salesSince, minRulesForAdjustments(request)),
   from: "client",
   body: settleHoldCommandFields,
   loads: ({ recorded, order }) => ({

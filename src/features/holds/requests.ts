@@ -6,7 +6,7 @@ import { defineRuleSet } from "../../market/rules.ts";
 import { adjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { metadata } from "../../market/values/metadata.ts";
-import { allocationsSince, integritySince, journalSince } from "../../market/versions.ts";
+import { allocationsSince, integritySince, journalSince, safeDefaultsSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /**
@@ -109,6 +109,10 @@ export const holdRules = defineRuleSet(
     keepsHoldReference: false,
     /** Whether a request about a hold may name a renamed item as the hold shows it. */
     acceptsShownNames: false,
+    /** Whether a wrong grand total for an unchanged hold can be corrected. If not, its payment must be refunded. */
+    blamesAdjustments: false,
+    /** Whether `confirm-hold` keeps its payment too, so that a second payment is recognized. */
+    keepsConfirmedPayment: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
@@ -119,5 +123,6 @@ export const holdRules = defineRuleSet(
       keepsHoldReference: true,
     },
     [allocationsSince]: { acceptsShownNames: true },
+    [safeDefaultsSince]: { blamesAdjustments: true, keepsConfirmedPayment: true },
   },
 );

@@ -12,6 +12,7 @@ import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { ticks } from "../../lib/units.ts";
 import type { ChangeKind } from "../../market/changes/change.ts";
+import { isFromBuyerOrStranger } from "../../market/changes/stranger.ts";
 import type { Market } from "../../market/state/market.ts";
 import { resolveItem, tableIndexOf } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
@@ -32,7 +33,7 @@ import {
   type ConfirmationMismatch,
   checkConfirmation,
 } from "./confirmation.ts";
-import { paymentRefusalCause } from "./payment-outcomes.ts";
+import { paymentDigest, paymentRefusalCause } from "./payment-outcomes.ts";
 import {
   holdEnded,
   holdExtended,
@@ -99,11 +100,22 @@ export function confirmHold(
   transaction: Transaction,
   request: Confirmation,
 ): PlacedDecision | InactiveHoldRefusal | ConfirmationMismatch | ValueOf<typeof refundRefusal> {
-  const hold = findActiveHold(transaction.market, request.hold);
+  const { market } = transaction;
+  const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
-  const cause = paymentRefusalCause(hold, request.reference);
+  const { reference = hold.reference } = request;
+  const cause = paymentRefusalCause(hold, reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
-  return checkConfirmation(hold, request) ?? convertHoldToOrder(transaction, hold, request);
+  // Only the shop names payments, and the hold's own reference may be a basket's id.
+  const isPayment =
+    holdRules.of(market).keepsConfirmedPayment &&
+    reference !== undefined &&
+    reference !== hold.reference &&
+    !isFromBuyerOrStranger(transaction);
+  const paid = isPayment
+    ? { ...hold, marks: { ...hold.marks, payment: paymentDigest(hold, reference) } }
+    : hold;
+  return checkConfirmation(market, hold, request) ?? convertHoldToOrder(transaction, paid, request);
 }
 
 /** Turns an active hold into an order, at the prices of the hold. */

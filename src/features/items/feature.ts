@@ -45,6 +45,7 @@ import {
   checkNewItem,
   restockItems,
 } from "./rules.ts";
+import { checkSalePeriod, periodReversed } from "./sale-period.ts";
 import { skipItems } from "./skip-items.ts";
 
 const commandDefaults = { from: "client", loads: loadsNothing, work: singleItemWork } as const;
@@ -118,7 +119,7 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
     ...others,
     ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
   };
-  const refused = checkItemEdit(market, item, edit);
+  const refused = checkItemEdit(market, item, edit) ?? checkSalePeriod(market, item.terms, request.terms);
   if (refused !== undefined) return refused;
   beforeEdit?.();
   const isCount = count !== undefined && market.rules.version >= integritySince;
@@ -153,7 +154,7 @@ function describeEdit({
 const editCommandDefaults = {
   ...commandDefaults,
   replies: [itemChangedReply],
-  refusals: [...editRefusals, stockChanged],
+  refusals: [...editRefusals, stockChanged, periodReversed],
   changes: [itemChanged],
 } as const;
 

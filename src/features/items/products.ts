@@ -29,6 +29,7 @@ import { workPerTurn } from "../../market/values/work.ts";
 import { stockSince } from "../../market/versions.ts";
 import { movePurchases } from "../customers/purchases.ts";
 import { linkRules } from "./link-edit.ts";
+import { checkSalePeriod, periodReversed } from "./sale-period.ts";
 
 export const productRow = record("a product", {
   name: productName,
@@ -116,12 +117,19 @@ const editCommand = command({
   ],
   refusals: [
     unknownProduct,
+    periodReversed,
     refusal("product-exists", 131, { product: productName }, ({ product }) => product),
   ],
   changes: [productChanged],
   decide(transaction, { product: given, terms, name }) {
     if (name !== undefined && foldName(name) !== foldName(given) && findProduct(transaction.market, name))
       return { reason: "product-exists", product: name } as const;
+    const reversed = checkSalePeriod(
+      transaction.market,
+      findProduct(transaction.market, given)?.terms,
+      terms,
+    );
+    if (reversed !== undefined) return reversed;
     const product = changeProduct(transaction, given, terms, name);
     return product === undefined
       ? ({ reason: "product-not-found", product: given } as const)

@@ -16,6 +16,7 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -168,7 +169,7 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since: integritySince,
+  since: (request) => Math.max(integritySince, minRulesForAdjustments(request)),
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),

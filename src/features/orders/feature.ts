@@ -11,6 +11,7 @@ import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
@@ -46,7 +47,7 @@ import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.t
 const placeCommand = command({
   kind: "place",
   code: placeCommandCode,
-  since: 1,
+  since: minRulesForAdjustments,
   from: "client",
   body: orderBody,
   problem: (request) =>

@@ -23,6 +23,7 @@ import {
   batchKeysSince,
   connectorsSince,
   integritySince,
+  safeDefaultsSince,
 } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
@@ -132,6 +133,8 @@ export const orderRules = defineRuleSet(
     skipsRedundantPatches: false,
     /** Whether an order's lines store their items' skus. */
     storesSkus: false,
+    /** Whether an included tax that names no part is in every price without a tax of its own. If not, it is in the lines. */
+    spreadsIncludedTax: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
@@ -139,6 +142,7 @@ export const orderRules = defineRuleSet(
     [balancesSince]: { refundsFollowBalances: true },
     [allocationsSince]: { storesAllocations: true },
     [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
+    [safeDefaultsSince]: { spreadsIncludedTax: true },
   },
 );
 

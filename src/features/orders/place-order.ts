@@ -9,6 +9,7 @@ import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
+import { isUnassignedIncludedTax } from "../../market/money/allocation/payment-parts.ts";
 import { adjustmentsProblem } from "../../market/money/order-amounts.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { resolveItem } from "../../market/state/market.ts";
@@ -252,7 +253,10 @@ export function addOrder(
     side === "buy" ? shippingLines(transaction.market, lines) : undefined,
   );
   if (details !== undefined) {
-    order.details = details;
+    const spreadsIncludedTax =
+      details.adjustments?.some(isUnassignedIncludedTax) &&
+      orderRules.of(transaction.market).spreadsIncludedTax;
+    order.details = spreadsIncludedTax ? { ...details, spreadsIncludedTax } : details;
     changeCommittedUnits(transaction, remainingCommittedParts({ order }), 1);
   }
   recordOrder(transaction, order);

@@ -3,7 +3,7 @@
 import { choice, optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { locationName } from "../../market/items/item-stock.ts";
-import { extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
+import { asTransient, extendedRefusal, refusal, reply } from "../../market/state/reply.ts";
 import {
   describeShortage,
   itemRefusalFields,
@@ -77,11 +77,21 @@ export const refundTooLarge = refusal(
   ({ requested, available }) => `${requested}, ${available} left`,
 );
 
-export const invalidAdjustments = refusal(
-  "invalid-adjustments",
-  200,
-  { why: choice(["unknown-line", "negative-total", "total-too-large", "exceeds-shipping"]) },
-  ({ why }) => why,
+/** With `grand-total`, the goods and adjustments add up to `grandTotalMinor`, but the buyer paid `expectedMinor`. */
+export const invalidAdjustments = asTransient(
+  extendedRefusal(
+    refusal(
+      "invalid-adjustments",
+      200,
+      {
+        why: choice(["unknown-line", "negative-total", "total-too-large", "exceeds-shipping", "grand-total"]),
+      },
+      ({ why }) => why,
+    ),
+    184,
+    { grandTotalMinor: optional(1, varint()), expectedMinor: optional(2, varint()) },
+  ),
+  ({ why }) => why === "grand-total",
 );
 
 export const shippedUnitsRefusal = refusal("order-fulfilled", 214, { line: lineIndex });

@@ -162,7 +162,7 @@ export function historyForApi(history: OrderHistory) {
   const revision = revisionForApi(history);
   if (order.side === "sell")
     return { cancelledAt, metadata: metadataForApi(currentMetadata(history)), revision };
-  const { adjustments, holdReference, exchange } = order.details ?? {};
+  const { adjustments, spreadsIncludedTax, holdReference, exchange } = order.details ?? {};
   const [grandTotalMinor, refundedMinor] = [grandTotal(order), refundedTotal(history)];
   const { ofReturns, withoutGoods, ofCancellation, last, older } = refundsForApi(history);
 
@@ -174,6 +174,7 @@ export function historyForApi(history: OrderHistory) {
       ...ofReturns?.[i],
     })),
     adjustments,
+    spreadsIncludedTax,
     grandTotalMinor,
     refundMinor: ofCancellation?.refundMinor,
     refundId: ofCancellation?.refundId,

@@ -147,8 +147,10 @@ function buildReplyCodecs(
   const replies: readonly ReplyKind[] = [...decided, replayed, ...plainReplies];
   const replyNamed = createLookup(replies);
   const kindOfReply = ({ kind }: AnyReply): ReplyKind => replyNamed(kind);
-  const isTransient = (reply: AnyReply): boolean =>
-    reply.kind === "refused" && refusalNamed((reply as Refused).refusal.reason).isTransient === true;
+  const isTransient = (reply: AnyReply): boolean => {
+    const refusal = reply.kind === "refused" && (reply as Refused).refusal;
+    return refusal && refusalNamed(refusal.reason).isTransient?.(refusal) === true;
+  };
   return {
     answer,
     answerHash: createRowHasher(3, answer),

@@ -70,8 +70,8 @@ export function reply<const Kind extends string, F extends AnyFields>(
 export interface RefusalKind<T = AnyRefusal> extends Member<T> {
   /** Formats the refusal's details, which `bazaar log show` prints after its reason. */
   describe?(refusal: T): string;
-  /** If set, the refusal is not stored, so a retry of the request is decided again and may succeed. */
-  readonly isTransient?: true;
+  /** If true, the refusal is not stored, so a retry of the request is decided again and may succeed. */
+  isTransient?(refusal: T): boolean;
 }
 
 type RefusalOf<Reason, F> = Flat<{ readonly reason: Reason } & RecordOf<F>>;
@@ -96,7 +96,10 @@ export function extendedRefusal<
   return extendedMember(kind, code, fields);
 }
 
-export const asTransient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
+export const asTransient = <T>(
+  kind: RefusalKind<T>,
+  isTransient: (refusal: T) => boolean = () => true,
+): RefusalKind<T> => ({ ...kind, isTransient });
 
 /** The union of the value types of a list of declarations, such as refusals or replies. */
 export type OneOf<Kinds extends readonly unknown[]> = ValueOf<Kinds[number]>;

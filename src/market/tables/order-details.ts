@@ -14,10 +14,13 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { existingItemId, lineIndex, personalText, text } from "../values/field-codecs.ts";
 import { metadata } from "../values/metadata.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { safeDefaultsSince } from "../versions.ts";
 
 const { adjustmentsPerOrder, linesPerOrder, priceMinorMax, usesPerItem } = requestLimits;
 
 export const adjustmentKinds = ["shipping", "fee", "tax", "discount"] as const;
+
+export const adjustmentTargets = ["shipping", "goods", "order"] as const;
 
 const adjustment = record("an adjustment", {
   kind: choice(adjustmentKinds),
@@ -27,8 +30,8 @@ const adjustment = record("an adjustment", {
   line: optional(4, lineIndex),
   /** Set for a tax that the prices already include. */
   included: optional(8, constant(true)),
-  /** Set for a discount or tax that applies to the shipping charge. */
-  of: optional(16, choice(["shipping"])),
+  /** A discount can name the shipping charge. A tax can also name all lines, or the whole order with shipping and fees. */
+  of: optional(16, choice(adjustmentTargets)),
   /** For a tax: the amount on which it was charged, without the tax. */
   taxableMinor: optional(32, varint()),
 });
@@ -49,13 +52,17 @@ export function adjustmentProblem({
   if (taxableMinor !== undefined && kind !== "tax") return 'is not a tax; leave out "taxableMinor"';
   if ((taxableMinor ?? 0) > priceMinorMax) return "has a taxableMinor that is too large";
   if (of && kind !== "discount" && kind !== "tax") return 'is neither a discount nor a tax; leave out "of"';
-  if (of && line !== undefined)
-    return 'cannot belong to both a line and the shipping; leave out "line" or "of"';
+  if (of && of !== "shipping" && kind !== "tax") return 'is a discount, so "of" can only be "shipping"';
+  if (of && line !== undefined) return `cannot belong to both a line and the ${of}; leave out "line" or "of"`;
   if (Math.abs(amountMinor) > priceMinorMax) return "has an amountMinor that is too large";
   if (kind === "discount" && amountMinor > 0) return "is a discount, so its amountMinor must be negative";
   if (kind !== "discount" && amountMinor < 0) return 'has a negative amountMinor; use the kind "discount"';
   return included && kind !== "tax" ? "is not a tax, so it cannot be included in the price" : undefined;
 }
+
+/** The oldest rules whose replicas can decode a request's adjustments. */
+export const minRulesForAdjustments = (request: { readonly adjustments?: readonly Adjustment[] }): number =>
+  request.adjustments?.some(({ of }) => of === "goods" || of === "order") ? safeDefaultsSince : 1;
 
 export const adjustments = list(
   checked(adjustment, adjustmentProblem),
@@ -88,6 +95,8 @@ export const orderDetails = checked(
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
     /** Set if the exchange's difference did not go through the payment provider. */
     paidElsewhere: optional(64, constant(true)),
+    /** Set if an included tax that names no part is also in the shipping and fees, and in no part with its own tax. */
+    spreadsIncludedTax: optional(1024, constant(true)),
   }),
   (details) =>
     Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined,

@@ -14,7 +14,11 @@ export const taxLabel = ({ label = "Tax", included }: Partial<TaxIdentity>): str
 
 export function adjustmentText({ kind, of, ...named }: Api["Adjustment"]): string {
   if (kind === "tax") return taxLabel(named);
-  return [adjustmentLabels[kind], of && "on shipping", named.label && `(${named.label})`]
+  return [
+    adjustmentLabels[kind],
+    of && `on ${of === "order" ? "the whole order" : of}`,
+    named.label && `(${named.label})`,
+  ]
     .filter(Boolean)
     .join(" ");
 }

@@ -21,9 +21,9 @@ export type RefundAction = keyof typeof routes;
 
 export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
-export function toPricedLines({ lines, adjustments: shown = [] }: Order): PricedLines {
+export function toPricedLines({ lines, adjustments: shown = [], spreadsIncludedTax }: Order): PricedLines {
   const adjustments = shown.map(({ included, ...each }) => ({ ...each, ...(included && { included }) }));
-  return { lines, details: { adjustments } };
+  return { lines, details: { adjustments, ...(spreadsIncludedTax && { spreadsIncludedTax }) } };
 }
 
 export const returnedUnitsOfLine = ({ returns = [] }: Order, line: number): number =>

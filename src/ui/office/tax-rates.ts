@@ -54,7 +54,7 @@ export function recordedTaxes(order: PricedLines): readonly (readonly TaxChoice[
   const units = order.lines.map(({ quantity }) => quantity);
   const entries = Map.groupBy(order.details?.adjustments?.filter(({ kind }) => kind === "tax") ?? [], taxKey);
   const targets = taxes.map(
-    (tax) => entries.get(taxKey(tax))?.map(({ line, of }) => (of ? units.length : line)) ?? [],
+    (tax) => entries.get(taxKey(tax))?.map(({ line, of }) => (of === "shipping" ? units.length : line)) ?? [],
   );
   return parts.map((part, index) => {
     const own = taxes.flatMap(({ label, included }, i) => {

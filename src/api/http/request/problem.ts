@@ -8,7 +8,11 @@ import type { RulesNotice } from "../../../protocol/service.ts";
 import { hasRulesVersion } from "./has-rules.ts";
 
 export const commonErrorKinds = {
-  malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
+  malformed: {
+    status: 400,
+    meaning:
+      "The request is not valid. `message` says what to change. If a field is not an integer in its range, the error names the field and the range.",
+  },
   unauthorized: { status: 401, meaning: "The token or key is missing." },
   "invalid-token": { status: 401, meaning: "The token or key is wrong, expired or revoked." },
   forbidden: {
@@ -75,10 +79,19 @@ export interface ErrorKind {
   readonly facts?: v.ObjectEntries | undefined;
 }
 
-export const commonErrors: readonly ErrorKind[] = Object.entries(commonErrorKinds).map(([reason, kind]) => {
-  const facts = reason === "position-lost" ? { next: v.exactOptional(v.string()) } : undefined;
-  return { reason, ...kind, facts };
-});
+const optionalText = v.exactOptional(v.string());
+const optionalInteger = v.exactOptional(v.pipe(v.number(), v.integer()));
+
+const commonErrorFacts: Readonly<Record<string, v.ObjectEntries>> = {
+  malformed: { field: optionalText, minimum: optionalInteger, maximum: optionalInteger },
+  "position-lost": { next: optionalText },
+} satisfies Partial<Record<Reason, v.ObjectEntries>>;
+
+export const commonErrors: readonly ErrorKind[] = Object.entries(commonErrorKinds).map(([reason, kind]) => ({
+  reason,
+  ...kind,
+  facts: commonErrorFacts[reason],
+}));
 
 export interface Problem {
   readonly status: number;

@@ -14,7 +14,7 @@ import {
   textProblem,
 } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { describeValue } from "../request/problem.ts";
+import { describeValue, problem } from "../request/problem.ts";
 import { type Fields, field, Invalid, invalid, mustBe, type Reader } from "./reader.ts";
 
 const textLengthMax = requestLimits.nameCodePoints;
@@ -108,7 +108,10 @@ export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): R
     if (typeof value === "number" && Number.isInteger(value) && value >= minimum && value <= maximum)
       return value;
     const [low, high] = [minimum, maximum].map((limit) => limit.toLocaleString("en-US"));
-    return mustBe(`an integer from ${low} to ${high}`, value);
+    const text = `must be an integer from ${low} to ${high}; got ${describeValue(value)}`;
+    return new Invalid((path) =>
+      problem("malformed", `${path} ${text}`.trimStart(), { field: path, minimum, maximum }),
+    );
   });
 }
 

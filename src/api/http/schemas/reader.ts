@@ -31,10 +31,11 @@ export function asFields(value: unknown): Fields | undefined {
 
 /**
  * A validation error. `explain` builds its message from the path of the invalid value, such as `lines[0].quantity`. The
- * path is empty for the whole body, which alone is told of the names that the route accepts `elsewhere`.
+ * path is empty for the whole body, which alone is told of the names that the route accepts `elsewhere`. An error that
+ * has facts returns a whole problem instead.
  */
 export class Invalid {
-  readonly explain: (path: string, elsewhere?: NamesElsewhere) => string;
+  readonly explain: (path: string, elsewhere?: NamesElsewhere) => string | Problem;
 
   constructor(explain: Invalid["explain"]) {
     this.explain = explain;
@@ -56,7 +57,7 @@ const fieldPath = (path: string, name: string): string => (path === "" ? name : 
 export function missingField(name: string, schema: v.GenericSchema): Invalid {
   return new Invalid((path) => {
     const read = readValue(schema, undefined, fieldPath(path, name));
-    return "status" in read ? read.message : `${fieldPath(path, name)} is missing`;
+    return "status" in read ? read : `${fieldPath(path, name)} is missing`;
   });
 }
 
@@ -235,5 +236,7 @@ export function readValue<T>(
   elsewhere?: NamesElsewhere,
 ): { readonly value: T } | Problem {
   const read = getReadFunction(schema)(value);
-  return read instanceof Invalid ? malformed(read.explain(name, elsewhere)) : { value: read };
+  if (!(read instanceof Invalid)) return { value: read };
+  const explained = read.explain(name, elsewhere);
+  return typeof explained === "string" ? malformed(explained) : explained;
 }

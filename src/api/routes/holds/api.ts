@@ -284,7 +284,7 @@ export const api = featureApi({
     "hold-changed": {
       status: 409,
       meaning:
-        "The hold's `version`, `totalMinor` or `grandTotalMinor` differs from the one in your request. A request without `version` expects version 1.",
+        "The hold's `version` or `totalMinor` differs from the one in your request. A request without `version` expects version 1.",
       facts: { version: integer, totalMinor: integer, grandTotalMinor: optional(integer) },
       message: ({ version, totalMinor, grandTotalMinor }) =>
         `This hold has version ${version} and totalMinor ${totalMinor}${grandTotalMinor === undefined ? "" : `, which is ${grandTotalMinor} with the given adjustments`}. The request has a different version or total, or omits version although the hold's lines were changed. Nothing was ordered or changed. If this was a payment sent with ifExpired, the refusal is final, so refund the payment. Otherwise read the hold, and send its version only if its contents are what the buyer agreed to and paid for.`,

@@ -3,10 +3,13 @@
 import type { Refusal } from "../../../app/schema.ts";
 import { commonErrorKinds, itemNotFound } from "../../http/request/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
-import { integer, string } from "../../http/schemas/replies.ts";
+import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
 import { shortenText } from "../../imports/cells/fitted-text.ts";
 import { outOfRangeMessage } from "./range-refusals.ts";
+
+export const formatIsoTime = (ms: number | undefined): string | undefined =>
+  ms === undefined ? undefined : new Date(ms).toISOString();
 
 /**
  * The error fields that identify an item. `line` is absent if the request was a change of the item rather than an
@@ -97,6 +100,18 @@ export const itemRefusals = {
       "The item is a bundle that only uses the units of other items, so it has no stock of its own to change.",
     facts: itemErrorFields,
     message: ({ name }) => `${quote(name)} has no stock of its own. Name the items that it uses instead.`,
+  },
+  "period-reversed": {
+    status: 422,
+    meaning:
+      "After this edit, `availableFrom` would be later than `availableUntil`, so nothing could be bought.",
+    facts: { availableFrom: timestamp, availableUntil: timestamp },
+    values: ({ from, until }) => ({
+      availableFrom: formatIsoTime(from),
+      availableUntil: formatIsoTime(until),
+    }),
+    message: ({ from, until }) =>
+      `The sale would end (${formatIsoTime(until)}) before it begins (${formatIsoTime(from)}). Send both availableFrom and availableUntil, or null for the one that no longer applies.`,
   },
   "not-a-variant": {
     status: 400,

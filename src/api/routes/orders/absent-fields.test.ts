@@ -71,3 +71,12 @@ test("null drops no safeguard, filter or amount, and still removes what it remov
   assert.deepEqual((await ok("PATCH /orders/0", { metadata: { a: null } })).metadata, { b: "2" });
   assert.equal((await ok("PATCH /stocks/Mug", { maxPerCustomer: null })).maxPerCustomer, undefined);
 });
+
+test("an integer that is missing or out of range is refused with its field and its range", async (t) => {
+  const { refused } = await shopFor(t);
+  for (const quantity of [undefined, 0, 1.5])
+    assert.partialDeepStrictEqual(
+      await refused("malformed", "POST /orders", { lines: [{ name: "FishCo", quantity }] }),
+      { field: "lines[0].quantity", minimum: 1, maximum: 1_000_000 },
+    );
+});

@@ -58,8 +58,8 @@ describe("adjustments (shipping charges, discounts, fees and taxes)", { concurre
   test("adjustments sent with a late payment are stored on its order, and repeating the payment does not change them", async (t) => {
     const { ok, refused, pay, world } = await startShopWithHold(t);
     world.market.tick(2);
-    const wrong = pay({ reference: "pay-0", adjustments: sampleAdjustments, grandTotalMinor: 2500 });
-    assert.equal((await refused("hold-changed", ...wrong)).grandTotalMinor, 1740);
+    const wrong = pay({ adjustments: sampleAdjustments, grandTotalMinor: 2500 });
+    assert.equal((await refused("invalid-adjustments", ...wrong)).grandTotalMinor, 1740);
     const order = await ok(...pay({ adjustments: sampleAdjustments, grandTotalMinor: 1740 }));
     assert.deepEqual(order.adjustments, sampleAdjustments);
     assert.deepEqual(await ok(...pay({ adjustments: [{ kind: "discount", amountMinor: -9999 }] })), order);

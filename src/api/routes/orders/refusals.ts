@@ -8,15 +8,13 @@ import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
 import {
+  formatIsoTime,
   itemErrorFields,
   type itemRefusals,
   productErrorFields,
   quantityErrorFields,
   quote,
 } from "../items/refusals.ts";
-
-const formatIsoTime = (ms: number | undefined): string | undefined =>
-  ms === undefined ? undefined : new Date(ms).toISOString();
 
 const adjustmentErrorMessages: Readonly<Record<string, string>> = {
   "unknown-line": "An adjustment names a line that the order does not have. Lines count from 0.",
@@ -74,9 +72,13 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
     status: 422,
     meaning:
       "The `adjustments` (charges, taxes and discounts) do not fit the order. Nothing was ordered. If the buyer has already paid for a hold, this error is no reason to refund them. Correct the adjustments, and try again.",
-    facts: { why: string },
-    message: ({ why }) =>
-      `${adjustmentErrorMessages[why]} Nothing was ordered: correct the adjustments, and send the request again.`,
+    facts: { why: string, grandTotalMinor: optional(integer), expectedMinor: optional(integer) },
+    message({ why, grandTotalMinor, expectedMinor }) {
+      const problem =
+        adjustmentErrorMessages[why] ??
+        `The goods and adjustments add up to ${grandTotalMinor}, but the request's grandTotalMinor is ${expectedMinor}. A tax that the prices contain needs "included": true.`;
+      return `${problem} Nothing was ordered: correct the adjustments, and send the request again.`;
+    },
   },
   "side-not-allowed": {
     status: 422,

@@ -42,17 +42,33 @@ export interface PricedLines extends Pick<OrderRow, "details"> {
 interface LineAmounts {
   /** The line's price after discounts. */
   readonly discounted: number;
-  /** The line's share of the taxes that were added to the whole order. */
-  readonly orderTax: number;
+  /** The line's share of the taxes that were added to all goods. */
+  readonly goodsTax: number;
   /** The amount paid for the line, after discounts and taxes. */
   readonly share: number;
+}
+
+/** The sum of the adjustments of one kind that are added to the prices, and name exactly this in `of`. */
+export const chargedAs = (
+  { details }: PricedLines,
+  kind: Adjustment["kind"],
+  of?: Adjustment["of"],
+): number => sumOfAdjustments(details?.adjustments?.filter((each) => each.kind === kind && each.of === of));
+
+/** Splits the taxes that were added to the whole order over its `discounted` lines, then its shipping and its fees. */
+export function wholeOrderTaxShares(order: PricedLines, discounted: readonly number[]): readonly number[] {
+  const shipping = chargedAs(order, "shipping") + chargedAs(order, "discount", "shipping");
+  const amounts = [...discounted, shipping, chargedAs(order, "fee")];
+  const weights = sum(amounts) > 0 ? amounts : order.lines.map(({ quantity }) => quantity);
+  return splitByWeight(chargedAs(order, "tax", "order"), weights);
 }
 
 /**
  * Returns what was paid for each line, with its discounts and taxes. Fees and shipping, and the discounts and taxes on
  * shipping, are left out.
  */
-export function lineAmounts({ lines, details }: PricedLines): readonly LineAmounts[] {
+export function lineAmounts(order: PricedLines): readonly LineAmounts[] {
+  const { lines, details } = order;
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
     sumOfAdjustments(
       details?.adjustments?.filter((each) => each.kind === kind && each.line === line && !each.of),
@@ -64,10 +80,15 @@ export function lineAmounts({ lines, details }: PricedLines): readonly LineAmoun
   );
   const discounts = splitByWeight(-amountOf("discount"), weights(values));
   const discounted = values.map((value, i) => Math.max(0, value - (discounts[i] ?? 0)));
-  const taxes = splitByWeight(amountOf("tax"), weights(discounted));
+  const taxes = splitByWeight(amountOf("tax") + chargedAs(order, "tax", "goods"), weights(discounted));
+  const wholeOrderTaxes = wholeOrderTaxShares(order, discounted);
   return discounted.map((value, i) => {
-    const orderTax = taxes[i] ?? 0;
-    return { discounted: value, orderTax, share: value + orderTax + amountOf("tax", i) };
+    const goodsTax = taxes[i] ?? 0;
+    return {
+      discounted: value,
+      goodsTax,
+      share: value + goodsTax + (wholeOrderTaxes[i] ?? 0) + amountOf("tax", i),
+    };
   });
 }
 

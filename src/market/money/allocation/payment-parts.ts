@@ -3,7 +3,15 @@
  * taxes.
  */
 import type { Adjustment } from "../../tables/order-details.ts";
-import { lineAmounts, type PricedLines, splitByWeight, sum, sumOfAdjustments } from "./line-shares.ts";
+import {
+  chargedAs,
+  lineAmounts,
+  type PricedLines,
+  splitByWeight,
+  sum,
+  sumOfAdjustments,
+  wholeOrderTaxShares,
+} from "./line-shares.ts";
 
 /** Identifies a tax. Two taxes are the same if both fields are equal. */
 export interface TaxIdentity {
@@ -53,20 +61,23 @@ export interface PaymentPart {
  */
 export function paymentParts(order: PricedLines, taxShares?: "ignored"): readonly PaymentPart[] {
   const adjustments = order.details?.adjustments ?? [];
-  const chargedAs = (kind: Adjustment["kind"], of?: "shipping"): number =>
-    sumOfAdjustments(adjustments.filter((each) => each.kind === kind && each.of === of));
   const amounts = lineAmounts(order);
   const prices = order.lines.map(({ priceMinor, quantity }) => priceMinor * quantity);
   const lines = amounts.map(({ share, discounted }, i) =>
     newPart("goods", share, (prices[i] ?? 0) - discounted),
   );
-  const discount = Math.abs(chargedAs("discount", "shipping"));
+  const wholeOrderTaxes = wholeOrderTaxShares(
+    order,
+    amounts.map(({ discounted }) => discounted),
+  );
+  const [shippingTax = 0, feesTax = 0] = wholeOrderTaxes.slice(lines.length);
+  const discount = Math.abs(chargedAs(order, "discount", "shipping"));
   const shipping = newPart(
     "shipping",
-    chargedAs("shipping") - discount + chargedAs("tax", "shipping"),
+    chargedAs(order, "shipping") - discount + chargedAs(order, "tax", "shipping") + shippingTax,
     discount,
   );
-  const fees = newPart("fee", chargedAs("fee"), 0);
+  const fees = newPart("fee", chargedAs(order, "fee") + feesTax, 0);
   const parts = [...lines, shipping, fees];
   const unusedDiscount = sum(paidAmounts(parts)) - sum(prices) - sumOfAdjustments(adjustments);
   deductExcessDiscount(unusedDiscount, [[shipping], [fees], lines]);
@@ -75,21 +86,56 @@ export function paymentParts(order: PricedLines, taxShares?: "ignored"): readonl
   const includedWeights =
     [paidAmounts(lines), paidAmounts(parts)].find((weights) => sum(weights) > 0) ??
     order.lines.map(({ quantity }) => quantity);
-  // Split each order-wide tax among the lines. `unlabelled` is each line's share of all order-wide taxes, minus the
-  // taxes split so far. Using it as the weight keeps both the total per tax and the total per line exact.
-  let unlabelled = amounts.map(({ orderTax }) => orderTax);
+  // Each part's share of the added taxes that cover several parts, minus the taxes split so far. Using it as the weight
+  // keeps both the total per tax and the total per part exact.
+  const unsplit = { goods: amounts.map(({ goodsTax }) => goodsTax), order: wholeOrderTaxes };
+  const split = (entries: readonly Adjustment[]): readonly number[] => {
+    const [tax, amount] = [entries[0] as Adjustment, sumOfAmounts(entries)];
+    if (tax.included) {
+      const covered = partsOfTax(order, parts, tax);
+      const weights = parts.map(({ paid }, i) => (covered?.has(i) ? paid : 0));
+      return splitByWeight(amount, sum(weights) > 0 ? weights : includedWeights);
+    }
+    const target = tax.of === "order" ? "order" : "goods";
+    const shares = splitByWeight(amount, unsplit[target]);
+    unsplit[target] = unsplit[target].map((left, i) => left - (shares[i] ?? 0));
+    return shares;
+  };
   for (const group of groupTaxes(adjustments)) {
-    const byPart = Map.groupBy(group, ({ line, of }) => (of === undefined ? line : lines.length));
-    const isIncluded = group[0]?.included;
-    const shares = splitByWeight(
-      sumOfAmounts(byPart.get(undefined) ?? []),
-      isIncluded ? includedWeights : unlabelled,
-    );
-    if (!isIncluded) unlabelled = unlabelled.map((tax, i) => tax - (shares[i] ?? 0));
+    const byPart = Map.groupBy(group, ({ line, of }) => (of === "shipping" ? lines.length : (line ?? of)));
+    const spread = [...byPart]
+      .filter(([part]) => typeof part !== "number")
+      .map(([, entries]) => split(entries));
     for (const [i, { taxes }] of parts.entries())
-      taxes.push((shares[i] ?? 0) + sumOfAmounts(byPart.get(i) ?? []));
+      taxes.push(sum(spread.map((shares) => shares[i] ?? 0)) + sumOfAmounts(byPart.get(i) ?? []));
   }
   return parts;
+}
+
+export const isUnassignedIncludedTax = ({ included, line, of }: Adjustment): boolean =>
+  included === true && (line ?? of) === undefined;
+
+/**
+ * Returns the indexes of the `parts` that a tax was charged on. If the order does not tell, the result is undefined,
+ * and the tax is split among the lines.
+ */
+export function partsOfTax(
+  order: PricedLines,
+  parts: readonly PaymentPart[],
+  tax: Adjustment,
+): ReadonlySet<number> | undefined {
+  const named = ({ line, of }: Adjustment): readonly number[] => {
+    if (of === "shipping") return [order.lines.length];
+    if (of !== undefined) return [...(of === "goods" ? order.lines : parts).keys()];
+    return line === undefined ? [] : [line];
+  };
+  const { adjustments = [], spreadsIncludedTax } = order.details ?? {};
+  let covered = named(tax);
+  if (spreadsIncludedTax && isUnassignedIncludedTax(tax)) {
+    const taxed = new Set(adjustments.filter(({ kind }) => kind === "tax").flatMap(named));
+    covered = parts.flatMap(({ paid }, i) => (paid > 0 && !taxed.has(i) ? i : []));
+  }
+  return covered.length > 0 ? new Set(covered) : undefined;
 }
 
 function newPart(kind: PaymentPart["kind"], paid: number, discount: number): PaymentPart {

@@ -4,10 +4,17 @@
  * doubt, nothing is estimated.
  */
 
-import type { Adjustment } from "../../tables/order-details.ts";
 import type { AllocatedTax } from "../../tables/refund-allocation.ts";
 import { type PricedLines, sum } from "./line-shares.ts";
-import { type PaymentPart, paidAmounts, paymentParts, type Tax, taxesOf, taxKey } from "./payment-parts.ts";
+import {
+  type PaymentPart,
+  paidAmounts,
+  partsOfTax,
+  paymentParts,
+  type Tax,
+  taxesOf,
+  taxKey,
+} from "./payment-parts.ts";
 import { fractionOf, paidByPart, type RefundedPortion } from "./portions.ts";
 
 /**
@@ -46,30 +53,31 @@ export function taxScopes(order: PricedLines, parts: readonly PaymentPart[]): re
   const [shipping, fees] = [order.lines.length, order.lines.length + 1];
   const entries = adjustments.filter(({ kind }) => kind === "tax");
   const entriesByTax = Map.groupBy(entries, taxKey);
-  // A tax cannot name the fees. It can name the shipping, but many shops send one tax for all that they charged.
+  // Many shops send one tax for all that they charged, and do not say so.
   const unassigned = adjustments.filter(
     ({ kind, amountMinor }) =>
-      amountMinor > 0 && (kind === "fee" || (kind === "shipping" && !entries.some(({ of }) => of))),
+      amountMinor > 0 &&
+      (kind === "fee" || (kind === "shipping" && !entries.some(({ of }) => of === "shipping"))),
   );
-  const partOf = ({ line, of }: Adjustment): number | undefined => (of ? shipping : line);
   const scopes = taxesOf(order).map((tax, i) => {
-    const all = entriesByTax.get(taxKey(tax)) ?? [];
-    const named = new Set(all.map(partOf));
-    const unstated = new Set(all.filter(({ taxableMinor }) => taxableMinor === undefined).map(partOf));
-    const isOrderWide = named.has(undefined);
+    const all = (entriesByTax.get(taxKey(tax)) ?? []).map((entry) => ({
+      ...entry,
+      on: partsOfTax(order, parts, entry),
+    }));
+    const unstated = all.filter(({ taxableMinor }) => taxableMinor === undefined);
     const charges = unassigned
-      .filter(({ line }) => unstated.has(undefined) || unstated.has(line))
+      .filter(({ line }) => unstated.some((each) => !each.on || (line !== undefined && each.line === line)))
       .map(({ kind }) => (kind === "fee" ? fees : shipping))
       .filter((part) => parts[part]?.paid !== 0);
     const own = parts.flatMap(({ paid, taxes }, part) =>
-      taxes[i] !== 0 || (paid > 0 && (named.has(part) || (isOrderWide && part < shipping))) ? part : [],
+      taxes[i] !== 0 || (paid > 0 && all.some(({ on }) => on?.has(part) ?? part < shipping)) ? part : [],
     );
     const stated = all.flatMap((entry) => {
       if (entry.taxableMinor === undefined) return [];
-      const its = own.filter((part) => part === (partOf(entry) ?? part)).flatMap((part) => parts[part] ?? []);
+      const its = own.filter((part) => entry.on?.has(part) ?? true).flatMap((part) => parts[part] ?? []);
       return { taxableMinor: entry.taxableMinor, parts: its, paid: sum(paidAmounts(its)) };
     });
-    const derived = own.filter((part) => unstated.has(undefined) || unstated.has(part));
+    const derived = own.filter((part) => unstated.some(({ on }) => on?.has(part) ?? true));
     return { tax, own, charges, stated, derived };
   });
   const taxesByPart = Map.groupBy(

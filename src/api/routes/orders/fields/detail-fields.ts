@@ -3,6 +3,7 @@ import {
   type Adjustment,
   adjustmentKinds,
   adjustmentProblem,
+  adjustmentTargets,
 } from "../../../../market/tables/order-details.ts";
 import {
   type MetadataChange,
@@ -51,8 +52,8 @@ const adjustmentSchema = convert(
     ),
     of: optional(
       describe(
-        "Send `shipping` if this discount or tax belongs to the shipping charge.",
-        oneOfWords("shipping"),
+        "Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.",
+        oneOfWords(...adjustmentTargets),
       ),
     ),
   }),

@@ -4,7 +4,7 @@ import type { OrderNumber } from "../../../../lib/units.ts";
 import { orderNumber } from "../../../../lib/units.ts";
 import { fulfillmentStates } from "../../../../market/changes/order-units.ts";
 import { debtors } from "../../../../market/money/balance.ts";
-import { adjustmentKinds } from "../../../../market/tables/order-details.ts";
+import { adjustmentKinds, adjustmentTargets } from "../../../../market/tables/order-details.ts";
 import { paymentWays, refundableParts } from "../../../../market/tables/order-events.ts";
 import { describeValue, malformed, problem } from "../../../http/request/problem.ts";
 import { anyText } from "../../../http/schemas/fields.ts";
@@ -238,11 +238,15 @@ export const orderOptionalFields = {
           label: string,
           line: integer,
           included: boolean,
-          of: stringEnum("shipping"),
+          of: stringEnum(...adjustmentTargets),
           taxableMinor: integer,
         },
       ),
     ),
+  ),
+  spreadsIncludedTax: describe(
+    "True if an included tax without `line` and `of` is in every price that has no tax of its own. In orders of release 1.0 and earlier, it is in the goods only.",
+    boolean,
   ),
   grandTotalMinor: describe(
     "What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`.",

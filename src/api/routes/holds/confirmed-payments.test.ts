@@ -1,0 +1,91 @@
+/** Every payment that the shop names ends as one order or one recorded refund, whichever optional fields it sends. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
+import type { WorldOptions } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
+
+const coat = { name: "Coat", quantity: 1 };
+const vat = { kind: "tax", amountMinor: 1900 };
+const paidWith = (tax: object) => ({ totalMinor: 11_900, grandTotalMinor: 11_900, adjustments: [tax] });
+
+async function startShop(t: TestContext, options?: WorldOptions) {
+  const shop = await shopFor(t, options);
+  await shop.add("Coat", { quantity: 1000, priceMinor: 11_900 });
+  const newHold = async (fields: object = {}): Promise<string> =>
+    `POST /holds/${(await shop.ok("POST /holds", { ...coat, ...fields })).id}/confirm`;
+  const refusedPayments = async (): Promise<string[]> =>
+    (await shop.ok("GET /changes?after=0&limit=1000")).flatMap((change: Record<string, string>) =>
+      change.kind === "payment-refused" ? change.reference : [],
+    );
+  return { ...shop, newHold, refusedPayments };
+}
+
+const callback = (reference: string, more: object = {}) => ({ ifExpired: "retake", reference, ...more });
+
+test("a second payment is refused and recorded, although the first confirmation had no ifExpired", async (t) => {
+  const { ok, refused, newHold, refusedPayments } = await startShop(t);
+  const confirm = await newHold();
+  const order = await ok(confirm, { reference: "pay-1" });
+  for (const _ of [1, 2])
+    assert.equal((await refused("refund-due", confirm, callback("pay-2"))).cause, "paid-twice");
+  assert.deepEqual(await ok(confirm, callback("pay-1")), order);
+  assert.deepEqual(await refusedPayments(), ["pay-2"]);
+});
+
+test("a confirmation that repeats the hold's reference, or comes from a stranger, names no payment", async (t) => {
+  const token = "the-shop-s-token";
+  const { ok } = await shopFor(t, { token });
+  const asShop = { authorization: `Bearer ${token}` };
+  for (const [reference, caller] of [
+    ["basket-1", asShop],
+    ["a stranger's text", {}],
+  ] as const) {
+    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1, reference: "basket-1" });
+    const { number } = await ok(`POST /holds/${id}/confirm`, { reference }, caller);
+    assert.equal((await ok(`POST /holds/${id}/confirm`, callback("pay-1"), asShop)).number, number);
+  }
+});
+
+test("a forgotten `included` is refused with both sums, and the corrected call succeeds under the same key", async (t) => {
+  const { ok, refused, newHold, refusedPayments } = await startShop(t);
+  const [confirm, key] = [await newHold(), { "idempotency-key": "callback" }];
+  assert.partialDeepStrictEqual(
+    await refused("invalid-adjustments", confirm, callback("pay-1", paidWith(vat)), key),
+    { why: "grand-total", grandTotalMinor: 13_800, expectedMinor: 11_900 },
+  );
+  const order = await ok(confirm, callback("pay-1", paidWith({ ...vat, included: true })), key);
+  assert.deepEqual([order.reference, await refusedPayments()], ["pay-1", []]);
+});
+
+test("a refusal that the rules of 1.0 have stored stays final", async (t) => {
+  const { refused, newHold, upgrade } = await startShop(t, { rules: 15 });
+  const confirm = await newHold();
+  await refused("hold-changed", confirm, callback("pay-1", paidWith(vat)));
+  await upgrade();
+  await refused("hold-changed", confirm, callback("pay-1", paidWith({ ...vat, included: true })));
+});
+
+test("in drawn checkouts, a hold keeps the first right payment, and the feed has each later one once", async (t) => {
+  const { send, newHold, refusedPayments } = await startShop(t);
+  const [random, toRefund] = [seededRandom(132), new Set<string>()];
+  for (let i = 0; i < byDepth(15, 60); i++) {
+    const confirm = await newHold(random() < 0.5 ? { reference: `basket-${i}` } : {});
+    let kept: string | undefined;
+    for (let calls = integerBetween(random, 2, 5); calls > 0; calls--) {
+      const reference = `pay-${i}-${integerBetween(random, 1, 3)}`;
+      const [isRight, isPlain] = [random() < 0.7, kept === undefined && random() < 0.5];
+      const amounts = isRight && random() < 0.5 ? {} : paidWith({ ...vat, included: isRight });
+      const body = isPlain ? { reference, ...amounts } : callback(reference, amounts);
+      const { data, error } = await send(confirm, body);
+      if (isRight) kept ??= reference;
+      if (isRight && reference !== kept) toRefund.add(reference);
+      const answer = error?.reason ?? (data.reference === reference ? "ordered" : "other order");
+      const expected = toRefund.has(reference) ? ["refund-due", "other order"] : ["invalid-adjustments"];
+      assert.ok((reference === kept ? ["ordered"] : expected).includes(answer), `${reference}: ${answer}`);
+    }
+  }
+  assert.ok(toRefund.size > 5);
+  assert.deepEqual(await refusedPayments(), [...toRefund]);
+});
