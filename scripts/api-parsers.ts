@@ -97,6 +97,7 @@ const overridesByReplySchema: Readonly<Record<string, ClientOverrides>> = {
   FileProblem: { alwaysPresent: ["line"] },
   FileWarning: { alwaysPresent: ["line"] },
   Actor: { alwaysPresent: ["keyId", "buyer"] },
+  MovementDetails: {},
   StockMovement: { defaults: { held: 0 } },
   Sale: { omitted: ["available", "held", "waiting"], defaults: { admitted: 0, buyers: 0 } },
   SalesReport: { hasSums: true },
@@ -178,7 +179,7 @@ export function generateParsers(schemas: Readonly<Record<string, Schema>>): stri
 
   for (const name of Object.keys(overridesByReplySchema)) objectParser(name);
 
-  const common = { omitted: ["id", "position", "at", "stock", "by", "note"] };
+  const common = { omitted: ["id", "position", "at", "stock", "by", "note", "movement"] };
   const changes = present(named("Change").oneOf, "the kinds of changes")
     .map(referencedSchemaName)
     .map(

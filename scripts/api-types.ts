@@ -39,7 +39,7 @@ export const generateClientParsers = (): string => generateParsers(allSchemas);
 const usedSchemas = [
   ...["Item", "NewItem", "ItemChange", "Order", "NewOrder", "NewReturn", "Hold", "NewHold", "Confirmation"],
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
-  ...["PaymentChange", "SettlementByHand", "PayoutOutcome"],
+  ...["PaymentChange", "NewMovement", "MovementDetails", "SettlementByHand", "PayoutOutcome"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
   ...["PackingOrder", "ImportedParcels", "Purchase", "RefundCorrection", "CashBookRow"],

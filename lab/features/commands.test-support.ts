@@ -43,6 +43,7 @@ const actorArbitrary = fc.oneof(
   { weight: 3, arbitrary: fc.constant(undefined) },
   { weight: 6, arbitrary: fc.constant({ key: operatorKey }) },
   fc.constant({ key: operatorKey, note: "counted" }),
+  fc.constant({ key: operatorKey, movement: { method: "bank", reference: "RF-1" } } as const),
   fc.constant({ key: operatorKey, buyer: "ann" }),
   fc.constant(strangerActor),
   fc.integer({ min: 3, max: 12 }).map((id) => ({ key: { id, name: "web" } })),

@@ -85,6 +85,12 @@ async function tourOrders(call: Call): Promise<void> {
   await onPurchase("GET /purchases");
   await onPurchase(`POST ${order}/purchase/settle`, { version: await readVersion() });
   await call(`POST /orders/${await place()}/payment`, { paid: "elsewhere" });
+  const reserved = await call("POST /orders", { ...mugs, paid: "unpaid" });
+  await call(`POST /orders/${reserved.number}/movements`, {
+    amountMinor: 500,
+    method: "bank",
+    reference: "RF-2041",
+  });
   await call("GET /reports/cash-book", undefined, ["position"]);
   // This is no example, but its replies have fields that the others lack.
   const adjustments = [{ kind: "tax", amountMinor: 475, label: "VAT", line: 0 }];

@@ -11,6 +11,7 @@ import type { amendments } from "../features/orders/amendments.ts";
 import type { corrections } from "../features/orders/corrections.ts";
 import type { orders } from "../features/orders/feature.ts";
 import type { fulfillments } from "../features/orders/fulfillments.ts";
+import type { movements } from "../features/orders/movements.ts";
 import { checkParcelStock, findMismatchedLine, packParcel } from "../features/orders/parcels.ts";
 import type { payouts } from "../features/orders/payouts.ts";
 import type { returns } from "../features/orders/returns.ts";
@@ -39,7 +40,14 @@ import type { OrderState } from "../market/tables/rows.ts";
 import { allocationsSince, balancesSince, connectorsSince } from "../market/versions.ts";
 
 /** The groups of changes that `restore --undo` accepts. */
-export const changeGroups = ["cancellations", "returns", "refunds", "payments", "fulfillments"] as const;
+export const changeGroups = [
+  "cancellations",
+  "returns",
+  "refunds",
+  "payments",
+  "movements",
+  "fulfillments",
+] as const;
 export type ChangeGroup = (typeof changeGroups)[number];
 
 /**
@@ -63,6 +71,7 @@ type OrderCommand = WithoutId<
       | typeof corrections
       | typeof fulfillments
       | typeof payouts
+      | typeof movements
     )["commands"]
   >
 >;
@@ -423,6 +432,14 @@ function copySettlement(
   };
 }
 
+const copyMovement = (
+  change: RecordedEvent<"money-moved">,
+  { purchase }: CarryOverContext,
+): CopiedCommand => ({
+  command: { ...change, kind: "move-money", purchase: numbersOf(purchase), sharers: [], blockedPayments: [] },
+  isExact: true,
+});
+
 const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]: CarryOverHandler<Change> } =
   {
     "order-fulfilled": { group: "fulfillments", copy: copyFulfillment },
@@ -437,6 +454,7 @@ const carryOverHandlers: { readonly [Change in CarriedChange as Change["kind"]]:
     "refund-corrected": { group: "refunds", target: positionOfRefund, copy: copyCorrection },
     "payment-changed": { group: "payments", copy: copyPayment },
     "purchase-settled": { group: "payments", copy: copySettlement },
+    "money-moved": { group: "movements", copy: copyMovement },
     "units-returned": { group: "returns", location: ({ lines }) => lines[0]?.location, copy: copyReturn },
     "order-cancelled": { group: "cancellations", copy: copyCancellation },
   };

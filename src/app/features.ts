@@ -19,6 +19,7 @@ import { corrections } from "../features/orders/corrections.ts";
 import { exchanges } from "../features/orders/exchanges.ts";
 import { orders } from "../features/orders/feature.ts";
 import { fulfillments } from "../features/orders/fulfillments.ts";
+import { movements } from "../features/orders/movements.ts";
 import { payouts } from "../features/orders/payouts.ts";
 import { returns } from "../features/orders/returns.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
@@ -50,4 +51,5 @@ export const features = [
   itemDefaults,
   payouts,
   stockDeliveries,
+  movements,
 ] as const;

@@ -102,6 +102,7 @@ export const policies = {
     "annotate-order": [refuseChangedOrder],
     "set-payment": [refuseChangedOrder],
     "settle-by-hand": [refuseChangedOrder],
+    "move-money": [refuseChangedOrder],
     "record-payout": [],
     "skip-orders": [],
 

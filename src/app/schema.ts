@@ -74,7 +74,7 @@ export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows)
 export function requiredRules(command: AnyCommand): number {
   const { since } = schema.kindOf(command);
   const own = typeof since === "number" ? since : since(command);
-  return Math.max(own, isStranger(command.by) ? safeDefaultsSince : 1);
+  return Math.max(own, isStranger(command.by) || command.by?.movement ? safeDefaultsSince : 1);
 }
 
 /** Returns the commands that features want the leader to append along with the next tick. */

@@ -299,7 +299,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. */
+            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. If `paid` is `elsewhere`, it includes the order's movements. */
             readonly paidMinor?: number;
             /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
@@ -376,6 +376,12 @@ export interface components {
                  */
                 readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             readonly sku: string;
             readonly quantity: number;
@@ -415,6 +421,12 @@ export interface components {
                  */
                 readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
@@ -452,6 +464,12 @@ export interface components {
                  */
                 readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             readonly name: string;
             readonly quantity: number;
@@ -533,6 +551,7 @@ export interface components {
             readonly refundMinor?: number;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -884,10 +903,46 @@ export interface components {
             readonly reference?: string;
             /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
             readonly amountMinor?: number;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "amountMinor": 1,
+         *       "method": "cash"
+         *     }
+         */
+        readonly NewMovement: {
+            /** @description What the shop has received, or, if negative, paid out. It cannot be 0, or more than is owed. */
+            readonly amountMinor: number;
+            /**
+             * @description How the money moved. The cash book lists it under this method.
+             * @enum {string}
+             */
+            readonly method: "cash" | "bank" | "chargeback";
+            /** @description Your label for the money, such as the bank's reference for a transfer. */
+            readonly reference?: string;
+            /** @description If true, this takes back earlier movements that were entered by mistake. For example, -500 takes back 5.00 that never came in. */
+            readonly correction?: boolean;
+            /**
+             * @description The method under which `amountMinor` was booked by mistake. The cash book then moves it to `method`, and no balance changes.
+             * @enum {string}
+             */
+            readonly formerMethod?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
+            readonly version?: number;
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
+            readonly ifRevision?: number;
+            /** @description Your reason for the change. The change feed shows this note. */
+            readonly note?: string;
+        };
+        readonly MovementDetails: {
+            /** @enum {string} */
+            readonly method: "cash" | "bank" | "chargeback";
+            readonly reference?: string;
         };
         /**
          * @example {
@@ -1423,6 +1478,8 @@ export interface components {
                 /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. */
                 readonly unpaidUnknown?: boolean;
             }[];
+            /** @description The sum of what `POST /orders/{number}/movements` has recorded for the purchase: the money that came in, less the money that went out. It is absent if that is 0. */
+            readonly movedMinor?: number;
             /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
             /** @description The numbers of up to 20 orders that do not belong to this purchase, but name one of its payments as their reference. The list can include an order that was lost when the market was restored from a backup. */
@@ -1499,6 +1556,7 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
             /** @description Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. If this field is true, such an added refund counts as paid outside the payment provider. Default: false. */
@@ -1527,7 +1585,12 @@ export interface components {
             readonly customer?: string;
             /** @description What the shop received, or, if negative, paid out. A settlement has no amount. */
             readonly amountMinor?: number;
-            /** @description The refund's reference, such as a chargeback's id. */
+            /**
+             * @description How the money moved. It is `unspecified` if the request did not say. A settlement has no method.
+             * @enum {string}
+             */
+            readonly method?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The movement's reference, or else the refund's, such as a bank transfer's id. */
             readonly reference?: string;
             readonly settled?: components["schemas"]["Balance"];
             readonly by?: components["schemas"]["Actor"];
@@ -1648,6 +1711,7 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -1724,6 +1788,12 @@ export interface components {
             readonly offer?: string;
             /** @description Whether the exchange's price difference is paid or refunded outside the payment provider, for example in cash. */
             readonly paidElsewhere?: boolean;
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -1912,6 +1982,16 @@ export interface components {
             readonly amountMinor?: number;
             /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
             readonly providerRefundsMinor?: number;
+        };
+        /** @description How the money that this request records outside the payment provider has moved. Without this field, the cash book lists it as `unspecified`. */
+        readonly MovementMethod: {
+            /**
+             * @description How the money moved. The cash book lists it under this method.
+             * @enum {string}
+             */
+            readonly method: "cash" | "bank" | "chargeback";
+            /** @description Your label for the money, such as the bank's reference for a transfer. */
+            readonly reference?: string;
         };
         readonly LineToBuy: {
             readonly name: string;

@@ -3,7 +3,7 @@
  * ignored.
  */
 import { entryOf, fields, integer, list, text } from "./fields.ts";
-import { changeParsers, parseActor, parseStockMovement } from "./parsers.generated.ts";
+import { changeParsers, parseActor, parseMovementDetails, parseStockMovement } from "./parsers.generated.ts";
 import type { Change } from "./types.ts";
 
 type ChangeParser = (typeof changeParsers)[keyof typeof changeParsers];
@@ -17,6 +17,7 @@ function parseChange(value: unknown): Change {
     stock: list(change.stock, `"stock"`).map(parseStockMovement),
     ...(change.by !== undefined && { by: parseActor(change.by) }),
     ...(change.note !== undefined && { note: text(change, "note") }),
+    ...(change.movement !== undefined && { movement: parseMovementDetails(change.movement) }),
   };
   const parse = entryOf<ChangeParser>(changeParsers, text(change, "kind"));
   // An unknown kind becomes `other`, because the service may be newer than this client.

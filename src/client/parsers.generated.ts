@@ -686,6 +686,18 @@ export function parseActor(value: unknown) {
   };
 }
 
+export const optionalOfMovementDetails = {
+  reference: f.text,
+};
+
+export function parseMovementDetails(value: unknown) {
+  const from = f.fields(value, "MovementDetails");
+  return {
+    method: f.word<"cash" | "bank" | "chargeback">(from, "method"),
+    ...f.optionalFields(from, optionalOfMovementDetails),
+  };
+}
+
 export const optionalOfStockMovement = {
   committed: f.integer,
   displaced: f.integer,
@@ -857,6 +869,7 @@ export function parseSalesReport(value: unknown) {
 export const optionalOfCashBookRow = {
   customer: f.text,
   amountMinor: f.integer,
+  method: f.word<"cash" | "bank" | "chargeback" | "unspecified">,
   reference: f.text,
   settled: f.nested(parseBalance),
   by: f.nested(parseActor),
@@ -934,6 +947,7 @@ export const optionalOfPurchase = {
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),
+  movedMinor: f.integer,
   formerReferences: f.each(f.text),
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
@@ -1275,6 +1289,28 @@ export function parsePaymentChanged(value: unknown) {
   return {
     kind: f.word<"payment-changed">(from, "kind"),
     payment: f.nested(parsePaymentChanged_payment)(from, "payment"),
+  };
+}
+
+export const optionalOfMoneyMoved_moved = {
+  correction: f.flag,
+  formerMethod: f.word<"cash" | "bank" | "chargeback" | "unspecified">,
+};
+
+export function parseMoneyMoved_moved(value: unknown) {
+  const from = f.fields(value, "MoneyMoved.moved");
+  return {
+    number: f.integer(from, "number"),
+    amountMinor: f.integer(from, "amountMinor"),
+    ...f.optionalFields(from, optionalOfMoneyMoved_moved),
+  };
+}
+
+export function parseMoneyMoved(value: unknown) {
+  const from = f.fields(value, "MoneyMoved");
+  return {
+    kind: f.word<"money-moved">(from, "kind"),
+    moved: f.nested(parseMoneyMoved_moved)(from, "moved"),
   };
 }
 
@@ -1730,6 +1766,7 @@ export const changeParsers = {
   "units-returned": parseUnitsReturned,
   "units-rebooked": parseUnitsRebooked,
   "payment-changed": parsePaymentChanged,
+  "money-moved": parseMoneyMoved,
   "purchase-settled": parsePurchaseSettled,
   "hold-made": parseHoldMade,
   "hold-changed": parseHoldChanged,
@@ -1822,7 +1859,8 @@ export const refusalDetails = {
   "offer-mismatch": { parsers: {}, required: [] },
   "difference-changed": { parsers: {differenceMinor: f.number}, required: ["differenceMinor"] },
   "purchase-changed": { parsers: {}, required: [] },
-  "payment-not-applicable": { parsers: {}, required: [] },
+  "payment-not-applicable": { parsers: {obstacle: f.text}, required: ["obstacle"] },
+  "movement-refused": { parsers: {obstacle: f.text, availableMinor: f.number}, required: ["obstacle","availableMinor"] },
   "order-erased": { parsers: {}, required: [] },
   "hold-not-found": { parsers: {}, required: [] },
   "hold-expired": { parsers: {}, required: [] },

@@ -632,6 +632,8 @@ export type Change = {
   /** Absent if an anonymous caller or the market itself made the change. */
   readonly by?: Actor;
   readonly note?: string;
+  /** How the change's money moved outside the payment provider, if its request said so. */
+  readonly movement?: Api["MovementDetails"];
 } & (
   | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
   | OrderEvent
@@ -778,6 +780,12 @@ export type OrderEvent =
         readonly reference?: string;
         readonly amountMinor?: number;
       };
+    }
+  | {
+      readonly kind: "money-moved";
+      readonly moved: WithOrderNumber<
+        Pick<Api["NewMovement"], "amountMinor" | "correction" | "formerMethod">
+      >;
     }
   | { readonly kind: "purchase-settled"; readonly settled: { readonly number: number } }
   | {

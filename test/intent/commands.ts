@@ -268,6 +268,7 @@ export const commandGenerators: { readonly [Kind in Command["kind"]]: CommandGen
   "set-payment": unrelatedSkipReason,
   "settle-by-hand": unrelatedSkipReason,
   "record-payout": unrelatedSkipReason,
+  "move-money": unrelatedSkipReason,
   "reverse-refund": unrelatedSkipReason,
   fulfill: unrelatedSkipReason,
   "cancel-fulfillment": unrelatedSkipReason,

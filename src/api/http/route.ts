@@ -200,16 +200,19 @@ export function getOutcomeCounts({ context, route: { changes, path } }: AnyCall)
   return getWriteOutcomeCounts(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
-interface SubmitOptions extends AnswerOptions {
-  /** The reason for a stock change, which the change feed shows. */
+/** What a request says about its change, for the change feed. The command's actor carries it. */
+export interface StaffEntries {
   readonly note?: string | undefined;
+  readonly movement?: Actor["movement"];
 }
 
 /** Submits the command, and answers the request with the market's reply. */
-export function submit(call: AnyCall, command: NewCommand, options: SubmitOptions = {}): void {
+export function submit(call: AnyCall, command: NewCommand, options: AnswerOptions & StaffEntries = {}): void {
   const { context, http } = call;
   const by = actorForCommands(context, http, options.note);
-  if (by !== undefined) Object.assign(command, { by });
+  const { movement } = options;
+  if (movement !== undefined) Object.assign(command, { by: { ...by, movement } });
+  else if (by !== undefined) Object.assign(command, { by });
   const early = rulesVersionProblem(context.replicas.rules, requiredRules(command));
   if (early !== undefined) return rejectRequest(http, early);
   return submitChange(

@@ -10,7 +10,7 @@ import type { AccessRule } from "../http/request/caller.ts";
 import type { ErrorKind, Reason } from "../http/request/problem.ts";
 import { requestIdPattern } from "../http/request/request-id.ts";
 import { type Route, replySchemasByMediaType } from "../http/route.ts";
-import { actorReply } from "../http/schemas/actor-reply.ts";
+import { actorReply, movementReply } from "../http/schemas/actor-reply.ts";
 import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
 import { describe, optional } from "../http/schemas/reader.ts";
 import {
@@ -255,7 +255,7 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
           stock: stockMovementsReply,
           ...details,
         },
-        { by: actorReply, note: string },
+        { by: actorReply, note: string, movement: movementReply },
       ),
     ),
   );

@@ -16,6 +16,7 @@ import {
   customerErased,
   eraseFromJournalRow,
   erasureFields,
+  hasPersonalTexts,
   personalRowOf,
   withoutCustomer,
 } from "../../market/changes/erased-rows.ts";
@@ -124,7 +125,7 @@ export function forgetCustomer(
     const theirs = row.entries.map((change) => personalRowOf(schema, change)).filter(isTheirs);
     const acted = row.entries.find(({ kind }) => kind === actorRecorded.name);
     const note = acted && personalRowOf(schema, acted);
-    if (sharedNotes && note?.reference !== undefined && concernsThem(row)) theirs.push(note);
+    if (sharedNotes && note && hasPersonalTexts(note) && concernsThem(row)) theirs.push(note);
     if (theirs.length === 0) continue;
     const found = new Set(theirs.map((each) => each.position));
     for (const each of found) rows.add(each);

@@ -3,8 +3,9 @@
  * as if the return had happened. The return's refund is not paid out, but credited to the new order.
  */
 
-import { constant, optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
+import { optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { orderLeftUnpaid } from "../../market/changes/event-changes.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
 import { command } from "../../market/core/command.ts";
@@ -23,7 +24,7 @@ import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
+import { integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -34,6 +35,7 @@ import {
   estimateAllocationWork,
   linesBody,
   orderBody,
+  paymentFlags,
 } from "./order-request.ts";
 import {
   addOrder,
@@ -72,8 +74,7 @@ const exchangeBody = {
    * replacement order then takes the reserved units instead of free stock.
    */
   offer: optional(2048, hash),
-  /** Set if the difference, in either direction, does not go through the payment provider. */
-  paidElsewhere: optional(4096, constant(true)),
+  ...paymentFlags,
   ...ifRevisionField,
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
@@ -156,7 +157,11 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
     addOrder(
       transaction,
       "buy",
-      { ...purchase, exchange: { of: request.order, creditMinor } },
+      {
+        ...purchase,
+        exchange: { of: request.order, creditMinor },
+        unpaid: differenceMinor > 0 ? request.unpaid : undefined,
+      },
       lines,
       totalMinor,
     );
@@ -169,7 +174,8 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since: (request) => Math.max(integritySince, minRulesForAdjustments(request)),
+  since: (request) =>
+    request.unpaid ? safeDefaultsSince : Math.max(integritySince, minRulesForAdjustments(request)),
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),
@@ -193,7 +199,7 @@ const exchangeCommand = command({
     invalidAdjustments,
     refusal("difference-changed", 230, differenceFields),
   ],
-  changes: [unitsReturned, orderPlaced],
+  changes: [unitsReturned, orderPlaced, orderLeftUnpaid],
   decide: decideExchange,
   describe: (request) =>
     `exchange units of order ${request.order} for ${request.offer ? "the offered " : ""}${describeLines(request)}`,

@@ -5,7 +5,7 @@
 
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { cancellationRefunded } from "../../market/changes/event-changes.ts";
+import { cancellationRefunded, orderLeftUnpaid } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, loadsNothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -15,7 +15,7 @@ import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { paidElsewhereField } from "../../market/tables/refund-allocation.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { allocationsSince, integritySince } from "../../market/versions.ts";
+import { allocationsSince, integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { decodeOrderRequests } from "./encoded-orders.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -26,6 +26,7 @@ import {
   estimateAllocationWork,
   orderBody,
   orderRules,
+  paymentFlags,
   placeCommandCode,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
@@ -47,9 +48,10 @@ import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.t
 const placeCommand = command({
   kind: "place",
   code: placeCommandCode,
-  since: minRulesForAdjustments,
+  since: (request) =>
+    (request.paidElsewhere ?? request.unpaid) ? safeDefaultsSince : minRulesForAdjustments(request),
   from: "client",
-  body: orderBody,
+  body: { ...orderBody, ...paymentFlags },
   problem: (request) =>
     request.side === "sell" && request.adjustments
       ? "a sell order cannot have adjustments"
@@ -64,7 +66,7 @@ const placeCommand = command({
   workIn: estimateAllocationWork,
   replies: [placedReply],
   refusals: [...lineRefusals, invalidAdjustments, shippedBeforeRestore],
-  changes: [orderPlaced],
+  changes: [orderPlaced, orderLeftUnpaid],
   decide: placeOrder,
   describe: (request) => `${request.side} ${describeLines(request)}`,
 });

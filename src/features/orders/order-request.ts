@@ -4,7 +4,7 @@
  */
 
 import type { CodecValue, RecordOf } from "../../lib/codec.ts";
-import { flag, list, optional, record, varint } from "../../lib/codec.ts";
+import { constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { describeReference, itemReference } from "../../market/items/item-reference.ts";
 import { locationName, perLocationListCodec } from "../../market/items/item-stock.ts";
@@ -63,6 +63,12 @@ export type LinesRequest = RecordOf<typeof linesBody>;
 export const placeCommandCode = 1;
 export const orderBody = { side: orderFields.side, ...linesBody, adjustments: optional(512, adjustments) };
 export type OrderRequest = RecordOf<typeof orderBody>;
+
+/** Says that a new order's total, or an exchange's difference in either direction, does not go through the provider. */
+export const paymentFlags = {
+  paidElsewhere: optional(4096, constant(true)),
+  unpaid: optional(16384, constant(true)),
+};
 
 export const checkSingleLineOrder = ({ shape, lines }: LinesRequest): string | undefined =>
   shape === "single" && lines.length > 1 ? "several lines in a single-line order" : undefined;

@@ -13,19 +13,24 @@ import {
 } from "../../market/changes/event-changes.ts";
 import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
 import {
   chargedAmount,
   currentDigest,
   currentReference,
   droppedSharerOf,
   isErased,
+  movedAmount,
+  movementsOf,
   paymentWay,
   referenceDigest,
   statedAmount,
+  uncollectedAmount,
 } from "../../market/money/order-payment.ts";
 import {
   latestOutcome,
   linkedOrders,
+  numbersOf,
   parentOf,
   purchaseOrdersMax,
   purchaseVersion,
@@ -60,10 +65,10 @@ import { missingOrCancelledRefusals, toOrderStateReply } from "./replies.ts";
 const outcomesMax = 1_000;
 
 /** The front-end looks such a list up, so it may differ in a retry. */
-const foundOrders = (max: number) =>
+export const foundOrders = (max: number) =>
   excludeFromRetryHash(list(varint<OrderNumber>(), 0, max, "a number of orders"));
 
-const purchaseBody = {
+export const purchaseBody = {
   order: varint<OrderNumber>(),
   purchase: foundOrders(purchaseOrdersMax),
   /** The `purchaseVersion` that the caller saw. */
@@ -71,7 +76,7 @@ const purchaseBody = {
 };
 type PurchaseRequest = RecordOf<typeof purchaseBody>;
 
-const purchaseCommandDefaults = {
+export const purchaseCommandDefaults = {
   ...eventCommandDefaults,
   since: connectorsSince,
   loads: ({ order, purchase }: PurchaseRequest) => ({ orders: [order, ...purchase] }),
@@ -80,8 +85,18 @@ const purchaseCommandDefaults = {
   refusals: [missingOrCancelledRefusals[0], tooManyEvents, refusal("purchase-changed", 72, {})],
 } as const;
 
-/** Returns the named order, and all orders of its purchase, oldest first. */
-function loadPurchase(transaction: Transaction, request: PurchaseRequest) {
+export const paymentNotApplicable = refusal("payment-not-applicable", 73, {
+  obstacle: choice(["sell-order", "no-reference", "negative-difference", "exceeds-charge", "has-movements"]),
+});
+
+/** `availableMinor` is the largest amount that the request could have had. */
+export const movementRefused = refusal("movement-refused", 77, {
+  obstacle: choice(["exceeds-debt", "provider-refunds", "exceeds-movements", "unknown-balance"]),
+  availableMinor: varint(),
+});
+
+/** Returns the named order, all orders of its purchase, oldest first, and the numbers of those that are missing. */
+export function loadPurchase(transaction: Transaction, request: PurchaseRequest) {
   const { order, purchase } = request;
   const named = loadOrderState(transaction, order);
   if (named === undefined) return { reason: "order-not-found", order } as const;
@@ -97,10 +112,15 @@ function loadPurchase(transaction: Transaction, request: PurchaseRequest) {
   states.sort((a, b) => a.order.number - b.order.number);
   const isStale =
     request.purchaseVersion !== undefined && request.purchaseVersion !== purchaseVersion(states);
-  return isStale ? ({ reason: "purchase-changed" } as const) : { named, states };
+  if (isStale) return { reason: "purchase-changed" } as const;
+  return {
+    named,
+    states,
+    missingOrders: [...linked].filter((number) => !numbersOf(states).includes(number)),
+  };
 }
 
-const replyWith = (transaction: Transaction, { order }: PurchaseRequest) =>
+export const replyWith = (transaction: Transaction, { order }: PurchaseRequest) =>
   toOrderStateReply(present(loadOrderState(transaction, order), "the changed order"));
 
 interface PaymentId {
@@ -167,6 +187,24 @@ function paymentObstacle(state: OrderState, way: PaymentWay | undefined, amountM
   return way === "unpaid" && chargedMinor < 0 ? "negative-difference" : undefined;
 }
 
+/** Refuses a statement that would count a movement's money again, because a payout program would refund the excess. */
+function conflictWithMovements(
+  named: OrderState,
+  states: readonly OrderState[],
+  way: PaymentWay | undefined,
+  amountMinor = statedAmount(named) ?? chargedAmount(named),
+) {
+  if (way === "unpaid" || states.flatMap(movementsOf).length === 0) return undefined;
+  if (way === "elsewhere" && movedAmount([named]) !== 0)
+    return { reason: "payment-not-applicable", obstacle: "has-movements" } as const;
+  const openMinor = Math.max(0, sum(states.map(uncollectedAmount)) - movedAmount(states));
+  const availableMinor = chargedAmount(named) - uncollectedAmount(named) + openMinor;
+  const statedMinor = way === undefined ? chargedAmount(named) : amountMinor;
+  return statedMinor > availableMinor
+    ? ({ reason: "movement-refused", obstacle: "exceeds-debt", availableMinor } as const)
+    : undefined;
+}
+
 const setPayment = command({
   ...purchaseCommandDefaults,
   kind: "set-payment",
@@ -193,9 +231,8 @@ const setPayment = command({
       : "an amount needs a payment",
   refusals: [
     ...purchaseCommandDefaults.refusals,
-    refusal("payment-not-applicable", 73, {
-      obstacle: choice(["sell-order", "no-reference", "negative-difference", "exceeds-charge"]),
-    }),
+    paymentNotApplicable,
+    movementRefused,
     refusal("order-erased", 74, {}),
   ],
   changes: [paymentChanged, payoutPrompted],
@@ -221,6 +258,9 @@ const setPayment = command({
       id.digest === currentDigest(named) &&
       droppedSharer === droppedSharerOf(named) &&
       (amountMinor === undefined || amountMinor === statedAmount(named));
+    const isNew = !isRedundant && transaction.actor?.carriedFrom === undefined;
+    const conflict = isNew ? conflictWithMovements(named, states, way, amountMinor) : undefined;
+    if (conflict !== undefined) return conflict;
     if (!isRedundant || transaction.actor?.note !== undefined) {
       const corrected = recordPayment(transaction, named, way, { ...id, amountMinor }, named.order.customer);
       correctHeirs(transaction, states, corrected);

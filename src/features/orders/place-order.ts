@@ -5,6 +5,7 @@
 
 import { present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
+import { orderLeftUnpaid } from "../../market/changes/event-changes.ts";
 import { remainingCommittedParts } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
@@ -16,7 +17,7 @@ import { resolveItem } from "../../market/state/market.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
-import { recordOrder } from "../../market/state/transaction.ts";
+import { recordChange, recordOrder } from "../../market/state/transaction.ts";
 import {
   changeCommittedUnits,
   checkDefaultStockChange,
@@ -219,11 +220,23 @@ type RequestedDetails = {
 };
 
 function buildOrderDetails(
-  { adjustments, metadata, holdReference, exchange, paidElsewhere }: RequestedDetails,
+  { adjustments, metadata, holdReference, exchange, paidElsewhere, unpaid }: RequestedDetails,
   shipping: OrderDetails["shipping"],
 ): OrderDetails | undefined {
-  if ((adjustments ?? metadata ?? holdReference ?? exchange ?? shipping) === undefined) return undefined;
-  const all = Object.entries({ adjustments, metadata, holdReference, exchange, shipping, paidElsewhere });
+  if (
+    (adjustments ?? metadata ?? holdReference ?? exchange ?? shipping ?? paidElsewhere ?? unpaid) ===
+    undefined
+  )
+    return undefined;
+  const all = Object.entries({
+    adjustments,
+    metadata,
+    holdReference,
+    exchange,
+    shipping,
+    paidElsewhere,
+    unpaid,
+  });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
@@ -260,6 +273,7 @@ export function addOrder(
     changeCommittedUnits(transaction, remainingCommittedParts({ order }), 1);
   }
   recordOrder(transaction, order);
+  if (request.unpaid) recordChange(transaction, orderLeftUnpaid, { order: order.number });
   return { kind: "placed", order };
 }
 

@@ -1,12 +1,13 @@
 /**
- * An actor records who sent a command (API key and buyer), and the sender's note. Any command may carry an actor. If
- * the command changes something, the actor is stored at the command's position, and the change feed shows it with each
- * of the command's changes.
+ * An actor records who sent a command (API key and buyer), the sender's note, and how its money moved. Any command may
+ * carry an actor. If the command changes something, the actor is stored at the command's position, and the change feed
+ * shows it with each of the command's changes.
  */
 import type { ByteWriter } from "../../lib/bytes.ts";
 import {
   type Codec,
   type CodecValue,
+  choice,
   flag,
   optional,
   record,
@@ -14,6 +15,7 @@ import {
   varint,
 } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
+import { movementMethods } from "../tables/order-events.ts";
 import { commandPosition, orderFields, personalText, text } from "../values/field-codecs.ts";
 import { type ChangeRow, change } from "./change.ts";
 
@@ -23,12 +25,17 @@ const actingKey = record("a key", { id: varint(), name: text("a key's name") });
 /** Set only when a restore reapplies a command: the command's position in the original market. */
 const carriedFrom = optional(8, varint<Position>());
 
+const method = choice(movementMethods);
+const movementReference = optional(1, personalText("a reference"));
+
 export const actor = record("an actor", {
   key: optional(1, actingKey),
   /** The buyer who sent the command, if any. The buyer's token was signed with the API key in `key`. */
   buyer: optional(2, personalText("a buyer")),
   note: optional(4, personalText("a note")),
   carriedFrom,
+  /** Describes the money that the command moves outside the payment provider. It decides nothing. */
+  movement: optional(16, record("a movement", { method, reference: movementReference })),
 });
 export type Actor = CodecValue<typeof actor>;
 
@@ -73,7 +80,7 @@ export const actorRecorded = change({
     isBuyer: flag(2),
     /**
      * The note that the caller attached to the command. Its text is in `reference`, and `customer` names the customer
-     * of the affected order. Erasing any customer whom the command concerned removes both fields.
+     * of the affected order. Erasing any customer whom the command concerned removes these texts.
      */
     note: optional(
       4,
@@ -81,9 +88,11 @@ export const actorRecorded = change({
         position: commandPosition,
         reference: orderFields.reference,
         customer: orderFields.customer,
+        movementReference,
       }),
     ),
     carriedFrom,
+    method: optional(16, method),
   },
   personal: "note",
   movements: () => [],
@@ -91,6 +100,9 @@ export const actorRecorded = change({
 });
 
 export type RecordedActor = ValueOf<typeof actorRecorded>;
+
+export const describedMovement = (acted: RecordedActor | undefined) =>
+  acted?.method && { method: acted.method, reference: acted.note?.movementReference };
 
 /** Searches all of the row's changes. An import's row has thousands, so do not call it for each of them. */
 export const findActor = ({ changes }: ChangeRow): RecordedActor | undefined =>

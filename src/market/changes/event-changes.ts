@@ -157,6 +157,27 @@ export const purchaseSettled = change({
   show: ({ order }) => renderEvent("settled", order, {}),
 });
 
+export const moneyMoved = change({
+  kind: "money-moved",
+  code: 77,
+  fields: eventFields.moved,
+  personal: undefined,
+  movements: () => [],
+  show: ({ order, amountMinor, correction, formerMethod }) =>
+    renderEvent("moved", order, { amountMinor, correction, formerMethod }),
+});
+
+/** Stores index payments by the journal, which does not have new orders. The feed shows this with the order. */
+export const orderLeftUnpaid = change({
+  kind: "order-left-unpaid",
+  code: 78,
+  fields: { order: varint<OrderNumber>() },
+  personal: undefined,
+  movements: () => [],
+  show: ({ order }) => ({ number: order }),
+  shownAs: () => [],
+});
+
 /** Makes payout programs compare these orders again. Old programs skip new kinds, so it is shown as refunds of 0. */
 export const payoutPrompted = change({
   kind: "payout-prompted",
@@ -182,6 +203,7 @@ export const eventChanges = [
   paymentErased,
   payoutRecorded,
   purchaseSettled,
+  moneyMoved,
 ] as const;
 
 const eventKindNames = new Set(eventChanges.map(({ name }) => name));

@@ -13,6 +13,7 @@ const raisesRevision = {
   "payment-changed": true,
   "payment-erased": true,
   "purchase-settled": true,
+  "money-moved": true,
   // A program records this after each refund, which must not stop staff.
   "payout-recorded": false,
   // This event is a part of the cancellation, which counts.

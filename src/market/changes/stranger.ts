@@ -4,14 +4,15 @@
  * stranger may have, because an item can be hidden while the command is under way.
  *
  * The mark is an actor that names nobody. It is not recorded in the feed, and is not part of a retry's hash. A caller
- * without credentials who may administer the market sends no actor, or one with a note.
+ * without credentials who may administer the market sends no actor, or one with a note or a movement.
  */
 import type { Actor } from "./actor.ts";
 
 export const strangerActor: Actor = {};
 
 export const isStranger = (actor: Actor | undefined): boolean =>
-  actor !== undefined && (actor.key ?? actor.buyer ?? actor.note ?? actor.carriedFrom) === undefined;
+  actor !== undefined &&
+  (actor.key ?? actor.buyer ?? actor.note ?? actor.carriedFrom ?? actor.movement) === undefined;
 
 interface Sent {
   readonly market: { readonly rules: { readonly marksStrangers: boolean } };

@@ -171,26 +171,28 @@ function hasRecordedChanges({ market: { position }, orders, journal }: Transacti
  */
 function recordActor(
   transaction: Transaction,
-  { key, buyer, note: reference, carriedFrom }: Actor,
+  { key, buyer, note: reference, carriedFrom, movement }: Actor,
   command: AnyCommand & { readonly customer?: string },
   order: OrderNumber | undefined,
 ): void {
   if (
     key !== undefined &&
-    (buyer ?? reference ?? carriedFrom) === undefined &&
+    (buyer ?? reference ?? carriedFrom ?? movement) === undefined &&
     reuseLastActorRow(transaction, key)
   )
     return;
   const change: Mutable<Omit<ValueOf<typeof actorRecorded>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (carriedFrom !== undefined) change.carriedFrom = carriedFrom;
-  if (reference !== undefined) {
+  if (movement !== undefined) change.method = movement.method;
+  if ((reference ?? movement?.reference) !== undefined) {
     const named = transaction.market.rules.erasesNotesOfCommands ? command.customer : undefined;
     const customer = order === undefined ? named : loadOrderState(transaction, order)?.order.customer;
     change.note = {
       position: transaction.market.position,
-      reference,
+      ...(reference !== undefined && { reference }),
       ...(customer !== undefined && { customer }),
+      ...(movement?.reference !== undefined && { movementReference: movement.reference }),
     };
   }
   recordChange(transaction, actorRecorded, change);
@@ -209,7 +211,7 @@ function reuseLastActorRow({ market, at, journal }: Transaction, key: NonNullabl
     last.key?.id === key.id &&
     last.key.name === key.name &&
     !last.isBuyer &&
-    (last.note ?? last.carriedFrom) === undefined;
+    (last.note ?? last.carriedFrom ?? last.method) === undefined;
   if (isSame) journal.push({ position: market.position, at, entries });
   return isSame;
 }

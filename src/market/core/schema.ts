@@ -270,7 +270,7 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
       scratch.reset();
       body.write(scratch, command);
       // Include the sender in the hash, but leave out the API key, so that a retry may use a different key.
-      if ((command.by?.buyer ?? command.by?.note) !== undefined) {
+      if ((command.by?.buyer ?? command.by?.note ?? command.by?.movement) !== undefined) {
         const { key: _, ...others } = command.by as Actor;
         actor.write(scratch, others);
       }

@@ -9,6 +9,7 @@ import {
   chargedAmount,
   currentDigest,
   droppedSharerOf,
+  movementsOf,
   paymentAmount,
   paymentWay,
   statedWay,
@@ -61,14 +62,16 @@ const hasUnstatedPayment = (states: States): boolean =>
     (state) => chargedAmount(state) > 0 && paymentWay(state, parentOf(states, state)) === undefined,
   );
 
-/** What a charge or a refund adds to the debt, and to the money at the provider. */
+/** What a charge, a refund or a movement adds to the debt, and to the money at the provider. */
 interface Entry {
   readonly position: number;
   debtMinor: number;
   readonly receivedMinor: number;
+  /** What the shop has paid in place of a refund by the provider, which therefore still holds that money. */
+  readonly insteadMinor?: number;
 }
 
-/** The order's charge and refunds, as if each had been recorded rightly at once: a correction joins what it corrects. */
+/** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
 function entriesOf(state: OrderState): readonly Entry[] {
   const refunds = new Map<number, Entry>();
   for (const step of refundSteps(state)) {
@@ -82,24 +85,33 @@ function entriesOf(state: OrderState): readonly Entry[] {
     debtMinor: uncollectedAmount(state) - payableDifference(state),
     receivedMinor: receivedByProvider(state),
   };
-  return [charge, ...new Set(refunds.values())];
+  const movements = movementsOf(state).map(({ position, amountMinor, insteadMinor = 0 }) => ({
+    position,
+    debtMinor: -amountMinor,
+    receivedMinor: 0,
+    insteadMinor,
+  }));
+  return [charge, ...new Set(refunds.values()), ...movements];
 }
 
 /**
  * Works out the debt from the market's records alone. A refund first lowers what the buyer owes, and the provider pays
  * the rest as far as it holds money. The sequence matters, because a refund may have left before a later charge.
  */
-function replayEntries(states: States): { readonly debtMinor: number; readonly refundsMinor: number } {
+export function replayEntries(
+  states: States,
+): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
   let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
   for (const entry of states.flatMap(entriesOf).sort((a, b) => a.position - b.position)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
-    const refundMinor = providerRefundOf(debtMinor, heldMinor);
+    const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);
+    const refundMinor = providerRefundOf(debtMinor - unmadeMinor, heldMinor + unmadeMinor) - unmadeMinor;
     debtMinor += refundMinor;
     heldMinor -= refundMinor;
     refundsMinor += refundMinor;
   }
-  return { debtMinor, refundsMinor };
+  return { debtMinor, heldMinor, refundsMinor };
 }
 
 /** A refund that was withdrawn counts, because it may have been paid before. */
@@ -163,6 +175,10 @@ export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance 
   return isExplained ? recordedBalance(purchase) : unknown;
 }
 
+/** Whether the debts are known, at least once the provider has made its refunds. */
+export const isDebtKnown = (states: States, { owedBy, providerRefundsMinor }: Balance): boolean =>
+  owedBy !== "unknown" || (providerRefundsMinor !== undefined && !hasUnstatedPayment(states));
+
 /**
  * Spreads the buyer's debt over the orders that are not recorded as fully paid, newest first, because refunds are set
  * off against the oldest charge. The map omits orders with nothing unpaid. Any rest of the debt was refunded in excess.
@@ -172,9 +188,7 @@ export function unpaidByOrder(
   balance: Balance,
 ): ReadonlyMap<OrderNumber, number | "unknown"> {
   const open = states.filter((state) => uncollectedAmount(state) > 0);
-  const awaitsOnlyRefunds = balance.providerRefundsMinor !== undefined && !hasUnstatedPayment(states);
-  if (balance.owedBy === "unknown" && !awaitsOnlyRefunds)
-    return new Map(open.map(({ order }) => [order.number, "unknown"]));
+  if (!isDebtKnown(states, balance)) return new Map(open.map(({ order }) => [order.number, "unknown"]));
   const unpaid = new Map<OrderNumber, number>();
   let restMinor = balance.owedBy === "buyer" ? (balance.amountMinor ?? 0) : 0;
   for (const state of open.toReversed()) {

@@ -3,10 +3,11 @@
  * that bypassed the payment provider. It depends only on the records up to that command, so later commands leave it alone.
  */
 import { present } from "../../lib/assert.ts";
+import { type bookedMethods, eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { type Balance, balanceOf } from "./balance.ts";
 import { paidElsewhereTotal, type RefundStep, refundSteps } from "./order-amounts.ts";
-import { paymentAmount, statedWay } from "./order-payment.ts";
+import { movedAmount, receivedElsewhere } from "./order-payment.ts";
 import { linkedOrders, numbersOf, statesBefore } from "./purchase.ts";
 
 export const movementKinds = ["payment", "installment", "refund", "correction"] as const;
@@ -17,11 +18,13 @@ export interface CashMovement {
   readonly amountMinor: number;
   /** The texts of the refund, which have a chargeback's reference. */
   readonly texts?: RefundStep["texts"];
+  /** Set if the command only books the amount under another method. */
+  readonly formerMethod?: (typeof bookedMethods)[number] | undefined;
 }
 
 /** It is negative if an exchange's difference was handed back. */
-const receivedElsewhere = (state: OrderState | undefined): number =>
-  state !== undefined && statedWay(state) === "elsewhere" ? paymentAmount(state) : 0;
+const statedElsewhere = (state: OrderState | undefined): number =>
+  state === undefined ? 0 : receivedElsewhere(state) - movedAmount([state]);
 
 function paymentMovement(beforeMinor: number, afterMinor: number): CashMovement {
   const amountMinor = afterMinor - beforeMinor;
@@ -35,7 +38,7 @@ function refundMovement(after: OrderState, position: number, amountMinor: number
   const earlierId = own.find(({ kind }) => kind === "reversal")?.refundId ?? own[0]?.corrects;
   const earlier = steps.find(({ refundId }) => refundId === earlierId);
   const texts = [...own, earlier].find((step) => step?.isPaidElsewhere && step.texts)?.texts;
-  return { kind: earlier === undefined ? "refund" : "correction", amountMinor, texts };
+  return { kind: earlier?.isPaidElsewhere ? "correction" : "refund", amountMinor, texts };
 }
 
 /** Returns the movement that the command at `position` made in this order, if it made one. */
@@ -43,8 +46,15 @@ export function movementAt(state: OrderState, position: number): CashMovement | 
   if (state.order.side !== "buy") return undefined;
   const [before] = statesBefore([state], position);
   const after = present(statesBefore([state], position + 1)[0], "the changed order");
-  // A command changes either an order's payment or its refunds.
-  const [paidBefore, paidAfter] = [receivedElsewhere(before), receivedElsewhere(after)];
+  const moved = eventsOfKind(state, "money-moved").find((event) => event.position === position);
+  if (moved !== undefined) {
+    const { amountMinor, correction, formerMethod } = moved;
+    if (correction ?? formerMethod) return { kind: "correction", amountMinor, formerMethod };
+    const isFirst = receivedElsewhere(after) <= amountMinor;
+    return { kind: amountMinor < 0 ? "refund" : isFirst ? "payment" : "installment", amountMinor };
+  }
+  // Any other command changes either an order's payment or its refunds.
+  const [paidBefore, paidAfter] = [statedElsewhere(before), statedElsewhere(after)];
   if (paidBefore !== paidAfter) return paymentMovement(paidBefore, paidAfter);
   const amountMinor = (before ? paidElsewhereTotal(before) : 0) - paidElsewhereTotal(after);
   return amountMinor === 0 ? undefined : refundMovement(after, position, amountMinor);

@@ -3,6 +3,7 @@ import { hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind, type PaymentWay } from "../tables/order-events.ts";
 import type { OrderHistory } from "../tables/rows.ts";
+import { sum } from "./allocation/line-shares.ts";
 import { grandTotal } from "./order-amounts.ts";
 
 const encoder = new TextEncoder();
@@ -50,8 +51,9 @@ export const isErased = (history: OrderHistory): boolean =>
 
 /** What a request has said explicitly. */
 export function statedWay(history: OrderHistory): PaymentWay | undefined {
-  const stated = lastStatement(history);
-  return stated ? stated.paid : history.order.details?.paidElsewhere && "elsewhere";
+  const [stated, { details }] = [lastStatement(history), history.order];
+  if (stated !== undefined) return stated.paid;
+  return details?.unpaid ? "unpaid" : details?.paidElsewhere && "elsewhere";
 }
 
 /** Like `statedWay`, but a reference counts as `provider` unless it is inherited. `parent` was exchanged for this order. */
@@ -78,3 +80,23 @@ export const paymentAmount = (history: OrderHistory): number =>
 /** The part of the charge that staff have recorded as not paid. Refunds may have been set off against it. */
 export const uncollectedAmount = (history: OrderHistory): number =>
   chargedAmount(history) - (statedWay(history) === "unpaid" ? 0 : paymentAmount(history));
+
+/** The movements that were recorded by themselves. A change of method is left out, because it moves no money. */
+export const movementsOf = (history: OrderHistory) =>
+  eventsOfKind(history, "money-moved").filter(({ formerMethod }) => formerMethod === undefined);
+
+export const movedAmount = (orders: readonly OrderHistory[]): number =>
+  sum(orders.flatMap(movementsOf).map(({ amountMinor }) => amountMinor));
+
+/** What the order's payment and its movements have brought in outside the provider. It is negative if more went out. */
+export const receivedElsewhere = (history: OrderHistory): number =>
+  (statedWay(history) === "elsewhere" ? paymentAmount(history) : 0) + movedAmount([history]);
+
+/**
+ * The payment that replies show if movements are paying an order without a payment at the provider. Programs from before
+ * movements would otherwise ask the buyer for that money again.
+ */
+export const paymentByMovements = (history: OrderHistory) =>
+  movedAmount([history]) > 0 && uncollectedAmount(history) > 0 && statedWay(history) !== "provider"
+    ? ({ paid: "elsewhere", amountMinor: receivedElsewhere(history) } as const)
+    : undefined;

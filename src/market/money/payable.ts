@@ -4,7 +4,15 @@ import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { sum } from "./allocation/line-shares.ts";
 import { paidElsewhereTotal, type RefundStep, refundableAmount, refundSteps } from "./order-amounts.ts";
-import { chargedAmount, paymentAmount, statedWay } from "./order-payment.ts";
+import {
+  chargedAmount,
+  movedAmount,
+  movementsOf,
+  paymentAmount,
+  receivedElsewhere,
+  statedWay,
+  uncollectedAmount,
+} from "./order-payment.ts";
 import { lastSettlementByHand, statesBefore } from "./purchase.ts";
 
 /** An exchange's credit is not payable, because it pays for the new order. */
@@ -23,19 +31,23 @@ function creditedAmount(states: readonly OrderState[]): number {
 
 /** What is credited to the buyer, less what they have set off by paying less than was charged. */
 export function payableAmount(states: readonly OrderState[]): number {
-  const setOff = sum(states.map((state) => chargedAmount(state) - paymentAmount(state)));
+  const setOff = states.some((state) => movementsOf(state).length > 0)
+    ? sum(states.map(uncollectedAmount)) - movedAmount(states)
+    : sum(states.map((state) => chargedAmount(state) - paymentAmount(state)));
   return Math.max(0, creditedAmount(states) - setOff);
 }
 
 /** What the provider should hold. An exchange's credit counts as refunded in the old order, and as paid in the new one. */
 export const providerBalance = (states: readonly OrderState[]): number =>
   sum(states.map((state) => refundableAmount(state) + paidElsewhereTotal(state))) -
-  sum(states.filter((state) => statedWay(state) === "elsewhere").map(paymentAmount));
+  sum(states.map(receivedElsewhere));
 
-/** What has become payable since the last settlement by hand, which left nothing to set off. */
+/** What has become payable since the last settlement by hand, which left nothing to set off, and is not paid out. */
 export function newlyPayableAmount(states: readonly OrderState[]): number {
   const { position } = present(lastSettlementByHand(states), "a settlement");
-  return Math.max(0, creditedAmount(states) - creditedAmount(statesBefore(states, position)));
+  const settled = statesBefore(states, position);
+  const paidOutMinor = Math.max(0, movedAmount(settled) - movedAmount(states));
+  return Math.max(0, creditedAmount(states) - creditedAmount(settled) - paidOutMinor);
 }
 
 /** What was payable when a program last compared the books, if they agreed and the payments are still the same. */

@@ -6,7 +6,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
-import { uncollectedAmount } from "./order-payment.ts";
+import { movementsOf, uncollectedAmount } from "./order-payment.ts";
 import { withAllocations } from "./refund-breakdown.ts";
 
 export const purchaseOrdersMax = 200;
@@ -96,10 +96,15 @@ export function statesBeforeStatements(states: readonly OrderState[]): readonly 
 const newest = <Row extends { readonly position: number }>(rows: readonly Row[]): Row | undefined =>
   rows.toSorted((a, b) => a.position - b.position).at(-1);
 
-/** The position of the last refund, exchange or correction, or 0 if there is none. */
+/** The position of the last refund, exchange, movement or correction, or 0 if there is none. */
 export const lastMoneyChange = (states: readonly OrderState[]): number =>
-  newest(states.flatMap((state) => [...refundSteps(state), ...eventsOfKind(state, "payment-changed")]))
-    ?.position ?? 0;
+  newest(
+    states.flatMap((state) => [
+      ...refundSteps(state),
+      ...eventsOfKind(state, "payment-changed"),
+      ...movementsOf(state),
+    ]),
+  )?.position ?? 0;
 
 export const lastSettlementByHand = (states: readonly OrderState[]) =>
   newest(states.flatMap((state) => eventsOfKind(state, "purchase-settled")));
@@ -141,6 +146,6 @@ export const owedAmount = (state: OrderState): number =>
 export function isUnsettled(state: OrderState): boolean {
   if (state.order.side !== "buy") return false;
   const last = latestOutcome([state]);
-  if (last === undefined) return lastMoneyChange([state]) > 0;
+  if (last === undefined) return lastMoneyChange([state]) > 0 || uncollectedAmount(state) > 0;
   return !last.current || last.outcome !== "settled" || owedAmount(state) > 0 || uncollectedAmount(state) > 0;
 }

@@ -93,10 +93,12 @@ export const orderDetails = checked(
     exchange: optional(8, record("an exchange", { of: varint<OrderNumber>(), creditMinor: varint() })),
     /** The lines that need shipping. They are fixed when the order is placed, so that later item edits do not affect them. */
     shipping: optional(16, list(shippingLine, 1, linesPerOrder, "a number of lines")),
-    /** Set if the exchange's difference did not go through the payment provider. */
+    /** Set if the total, or an exchange's difference, did not go through the payment provider. */
     paidElsewhere: optional(64, constant(true)),
     /** Set if an included tax that names no part is also in the shipping and fees, and in no part with its own tax. */
     spreadsIncludedTax: optional(1024, constant(true)),
+    /** Set if the order was placed as not paid yet. */
+    unpaid: optional(512, constant(true)),
   }),
   (details) =>
     Object.keys(details).length === 0 ? "an order's details must have at least one field" : undefined,

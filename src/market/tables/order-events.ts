@@ -13,6 +13,7 @@ import {
   optional,
   type RecordOf,
   record,
+  signed,
   union,
   varint,
 } from "../../lib/codec.ts";
@@ -88,6 +89,22 @@ const allocatedRefund = record("an allocated refund", {
 /** How an order's total, or an exchange's difference, was paid. */
 export const paymentWays = ["provider", "elsewhere", "unpaid"] as const;
 export type PaymentWay = (typeof paymentWays)[number];
+
+/** How money can move outside the payment provider. The cash book has `unspecified` if the request did not say. */
+export const movementMethods = ["cash", "bank", "chargeback"] as const;
+export const bookedMethods = [...movementMethods, "unspecified"] as const;
+
+/** A movement that no payment or refund includes. Its method and reference are the actor's. */
+export const movementFields = {
+  /** Positive if the shop got the money, and negative if the buyer did. */
+  amountMinor: signed(1),
+  /** The part of a payment out that replaces a refund which the provider did not make. */
+  insteadMinor: optional(2, varint()),
+  /** Set if it takes back an earlier movement that was entered by mistake. */
+  correction: optional(4, constant(true)),
+  /** Set if no money moves: the amount was booked under this method by mistake. */
+  formerMethod: optional(8, choice(bookedMethods)),
+};
 
 /** docs/reference/payouts.md explains the outcomes and their reasons. */
 export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
@@ -187,6 +204,7 @@ export const eventFields = {
     texts: optional(2, personalEventFields),
   },
   settled: { order: orderNumberField, failedMinor: varint() },
+  moved: { order: orderNumberField, ...movementFields },
 };
 
 const positionAndTime = { position: varint<Position>(), at: varint() };
@@ -204,6 +222,7 @@ const orderEvent = union("an order's event", ({ kind }) => kind, [
   member("kind", "payment-erased", 73, { ...eventFields.erased, ...positionAndTime }),
   member("kind", "payout-recorded", 74, { ...eventFields.payout, ...positionAndTime }),
   member("kind", "purchase-settled", 75, { ...eventFields.settled, ...positionAndTime }),
+  member("kind", "money-moved", 77, { ...eventFields.moved, ...positionAndTime }),
 ]);
 export type OrderEvent = CodecValue<typeof orderEvent>;
 export const orderEvents = list(orderEvent, 1);

@@ -91,6 +91,7 @@ const oneOfEachKind = [
   { kind: "cancel" },
   { kind: "set-payment", paid: "provider", reference: "pi-1", purchase: [], sharers: [] },
   { kind: "settle-by-hand", purchase: [] },
+  { kind: "move-money", amountMinor: -1, purchase: [], sharers: [], blockedPayments: [] },
 ].map((fields) => ({ ...fields, id: idempotencyKeyId(0), order: 0 }) as unknown as Command);
 
 const ownerlessErasure: Command = {

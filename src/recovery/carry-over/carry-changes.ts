@@ -12,7 +12,7 @@ import {
 } from "../../app/carried-changes.ts";
 import { present } from "../../lib/assert.ts";
 import type { Position } from "../../lib/units.ts";
-import { findActor } from "../../market/changes/actor.ts";
+import { type Actor, findActor } from "../../market/changes/actor.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import type { ReplayedMarket } from "../../storage/archive/reading/replay.ts";
@@ -56,7 +56,7 @@ export function summarizeCarryOver(outcomes: CarryOutcomes): CarryOverSummary {
 }
 
 /**
- * Whether this refund, return or parcel may duplicate one that the order already has. If two copies of the market each
+ * Whether this refund, movement, return or parcel may duplicate one that the order already has. If two copies of the market each
  * recorded one independently, staff may have entered the same event in both. Both changes are still applied, because
  * each copy's change feed has already told the shop to act.
  */
@@ -66,7 +66,7 @@ function mayBeDuplicate(later: LaterChange, restoredOrder: OrderState): boolean 
     row,
     source: originalOrder,
   } = later;
-  if (kind !== "order-refunded" && kind !== "units-returned" && kind !== "order-fulfilled") return false;
+  if (!["order-refunded", "money-moved", "units-returned", "order-fulfilled"].includes(kind)) return false;
   const ofKind = ({ returns = [], events = [] }: OrderState) =>
     kind === "units-returned" ? returns : events.filter((event) => event.kind === kind);
   const beforeThisChange = ofKind(originalOrder).filter(({ position }) => position < row.position);
@@ -96,8 +96,7 @@ export async function applyCarriedChange(
   const { command, isExact, rules } = await buildRepeatingCommand(restored, later, restoredOrder);
   // An exact result without a command means that nothing is left to do, as when a cancelled shipment was never repeated.
   if (command === undefined) return isExact ? "carried" : "conflict";
-  const note = staffNoteToKeep(later, restoredOrder);
-  const by = { carriedFrom: later.origin, ...(note !== undefined && { note }) };
+  const by = { carriedFrom: later.origin, ...staffEntriesToKeep(later, restoredOrder) };
   // Store the reply under the original request's idempotency key only if that key is still unused. If two copies of the
   // market each accepted a request with this key, both changes are applied, and the first keeps the key.
   const [storedReply] = request === undefined ? [] : await store.answers([request.key]);
@@ -147,17 +146,22 @@ async function findReferredChange(
   return undefined;
 }
 
-/** The note that staff wrote with the original change, unless it was erased, or could escape a later erasure. */
-function staffNoteToKeep(
+/** What staff entered with the original change. Its texts are dropped if they were erased, or could escape a later erasure. */
+function staffEntriesToKeep(
   { row, source: originalOrder }: LaterChange,
   restoredOrder: OrderState,
-): string | undefined {
+): Pick<Actor, "note" | "movement"> {
   // An exchange returns units and places a new order, and only the return is carried over. If the new order was another
   // customer's, erasing that customer would no longer find the note.
   const involvesOtherCustomer = row.changes.some(
     (each) => each.kind === "order-placed" && each.order.customer !== restoredOrder.order.customer,
   );
-  const staffAction = involvesOtherCustomer ? undefined : findActor(row);
+  const { note: texts, method } = findActor(row) ?? {};
   // A note's text is stored in the field `reference`.
-  return textsUnlessErased(staffAction?.note, restoredOrder, originalOrder)?.reference;
+  const { reference: note, movementReference: reference } =
+    textsUnlessErased(involvesOtherCustomer ? undefined : texts, restoredOrder, originalOrder) ?? {};
+  return {
+    ...(note !== undefined && { note }),
+    ...(method && { movement: { method, ...(reference !== undefined && { reference }) } }),
+  };
 }

@@ -128,7 +128,7 @@ export function appendOnlyWriters(
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
-  const indexPayment = paymentEventWriter(database);
+  const indexPayments = paymentEventWriter(database);
   const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?, ?)");
   const fulfillments = fulfillmentWriter(database);
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
@@ -175,9 +175,9 @@ export function appendOnlyWriters(
           addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
           fulfillments.touch(order);
         }
+        indexPayments(row);
         for (const event of orderEventsIn([row])) {
           addEvent.run(event.order, event.position);
-          indexPayment(event);
           if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
           else if (event.kind === "refund-reversed")
             addRefund.run(event.position, event.at, -event.refundMinor);

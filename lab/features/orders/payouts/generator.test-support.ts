@@ -1,5 +1,6 @@
-/** Generates random statements about payments, and outcomes of payouts, for property tests. */
+/** Generates random statements about payments, movements, and outcomes of payouts, for property tests. */
 import fc from "fast-check";
+import type { movements } from "../../../../src/features/orders/movements.ts";
 import type { payouts } from "../../../../src/features/orders/payouts.ts";
 import { orderNumber } from "../../../../src/lib/units.ts";
 import { type CommandGenerator, earlyOrderNumber, requestId } from "../../generator.test-support.ts";
@@ -28,7 +29,27 @@ const outcomes = [
   { outcome: "unknown", cause: "transferring", amountMinor: 5, transferKey: "payout-pi-1-0" },
 ] as const;
 
-export const generator: CommandGenerator<typeof payouts> = {
+const amounts = [
+  { amountMinor: 5 },
+  { amountMinor: -5 },
+  { amountMinor: -2, correction: true },
+  { amountMinor: 2, correction: true },
+  { amountMinor: 5, formerMethod: "unspecified" },
+] as const;
+
+export const generator: CommandGenerator<typeof payouts | typeof movements> = {
+  "move-money": {
+    weight: 2,
+    arbitrary: fc
+      .tuple(target, fc.constantFrom(...amounts))
+      .map(([named, amount]) => ({
+        kind: "move-money",
+        ...named,
+        ...amount,
+        sharers: [],
+        blockedPayments: [],
+      })),
+  },
   "set-payment": {
     weight: 2,
     arbitrary: fc

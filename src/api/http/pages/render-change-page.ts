@@ -6,7 +6,7 @@ import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
-import { findActor, type RecordedActor } from "../../../market/changes/actor.ts";
+import { describedMovement, findActor, type RecordedActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -121,6 +121,16 @@ function renderChange(
       ? details
       : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
-  const json = toJson({ id, position, at: renderer.isoTime(at), kind, stock, ...fields, ...attribution });
+  const movement = schema.kindOfChange(change).followsStockRelease ? undefined : describedMovement(actor);
+  const json = toJson({
+    id,
+    position,
+    at: renderer.isoTime(at),
+    kind,
+    stock,
+    ...fields,
+    ...attribution,
+    movement,
+  });
   return { id, kind, number, row, actor, change, json };
 }

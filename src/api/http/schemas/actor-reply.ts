@@ -1,6 +1,7 @@
-/** The schema that says who made a change. */
+/** The schemas that say who made a change, and how its money moved. */
+import { movementMethods } from "../../../market/tables/order-events.ts";
 import { describe } from "./reader.ts";
-import { integer, namedSchema, reply, string } from "./replies.ts";
+import { integer, namedSchema, reply, string, stringEnum } from "./replies.ts";
 
 export const actorReply = namedSchema(
   "Actor",
@@ -13,4 +14,9 @@ export const actorReply = namedSchema(
     },
     { keyId: integer, buyer: string },
   ),
+);
+
+export const movementReply = namedSchema(
+  "MovementDetails",
+  reply({ method: stringEnum(...movementMethods) }, { reference: string }),
 );

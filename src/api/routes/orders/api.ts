@@ -10,13 +10,14 @@ import { rejectRequest } from "../../http/request/http-context.ts";
 import { getWriteOutcomeCounts } from "../../http/request/metrics.ts";
 import { replySchemasByMediaType, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
-import { object } from "../../http/schemas/reader.ts";
+import { annotate, convert, object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./exports/export-orders.ts";
 import { orderChangeFields, preconditionOf, preconditionRefusals } from "./fields/if-revision.ts";
+import { checkMovement, unmarkedMovementSchema } from "./fields/movement-fields.ts";
 import { buildWriteOffField, restockField } from "./fields/restock.ts";
 import { paidElsewhereFields } from "./fields/return-fields.ts";
 import {
@@ -95,6 +96,14 @@ const secretOf = (
   { hasToken, isPublic, idempotencyKeys }: ViewContext,
 ): string | undefined => (hasToken || isPublic ? idempotencyKeys.orderSecret(number) : undefined);
 
+const cancellationBody = annotate(
+  convert(
+    object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...orderChangeFields }),
+    (body) => checkMovement(body) ?? body,
+  ),
+  { not: unmarkedMovementSchema },
+);
+
 export const api = featureApi({
   start: startOrderBackgroundWork,
   routes: [
@@ -107,11 +116,14 @@ export const api = featureApi({
       errors: [invalidTicketError],
       changes: { commands: ["place"], counter: orderCounter },
       handle(call) {
-        const refused = ordersProblem(call.context, call.http, orderTraits(call.body));
+        const { paidElsewhere, unpaid, movement } = call.body;
+        const refused =
+          ((paidElsewhere ?? unpaid) && call.http.caller.lacks(allowOperators("checkout"))) ??
+          ordersProblem(call.context, call.http, orderTraits(call.body));
         const order = refused ?? withAdmission(call.context, call.body);
         return "status" in order
           ? rejectRequest(call.http, order)
-          : submit(call, { kind: "place", ...order });
+          : submit(call, { kind: "place", ...order }, movement && { movement });
       },
     }),
     route("POST /orders/batch", {
@@ -151,7 +163,7 @@ export const api = featureApi({
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       query: dryRunQuery,
-      body: object("a cancellation", { restock: restockField, ...paidElsewhereFields, ...orderChangeFields }),
+      body: cancellationBody,
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],

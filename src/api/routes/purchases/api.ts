@@ -4,6 +4,7 @@ import { payoutSettings } from "../../../features/orders/operation.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
+import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { TableReads } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { failureResponder } from "../../http/handler-failure.ts";
@@ -13,12 +14,20 @@ import { addPositionHeader, respondData, respondProblem } from "../../http/reque
 import { orderNotFound, readTimedOut } from "../../http/request/problem.ts";
 import { type Call, route, submit } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
-import { data, integer, page, reply, string } from "../../http/schemas/replies.ts";
+import { boolean, data, integer, page, reply, string, stringEnum } from "../../http/schemas/replies.ts";
 import { orderPathParameter } from "../orders/fields/schemas.ts";
 import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
 import { orderChangeCounter, orderRouteOptions } from "../orders/refunds/amendments-api.ts";
+import { dryRunQuery, submitOrDryRun } from "../orders/refunds/dry-run.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
-import { outcomeBody, paidField, paymentBody, purchaseReply, settlementBody } from "./schemas.ts";
+import {
+  movementBody,
+  outcomeBody,
+  paidField,
+  paymentBody,
+  purchaseReply,
+  settlementBody,
+} from "./schemas.ts";
 import { purchaseForApi, referencesBeforeCorrections } from "./shown-purchase.ts";
 
 /** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
@@ -39,6 +48,18 @@ const obstacleMessages = {
     'This exchange owes the buyer money, so the buyer had nothing to pay. Send "elsewhere" if they got it in another way, or "provider" to have it paid out.',
   "exceeds-charge":
     'The amount is more than this order charged: its total, or an exchange\'s difference. Leave "amountMinor" out if the whole charge was paid. Record a payment for several orders on each of them.',
+  "has-movements":
+    "This order has movements, which a total that was paid elsewhere would count again. Record further money with POST /orders/{number}/movements.",
+};
+
+const movementAdvice = {
+  "exceeds-debt": "No more is owed. If the money is also for other orders, record their parts there.",
+  "provider-refunds":
+    'The payment provider is to refund the rest, and may have done so. To pay a refund yourself, correct it with "paidElsewhere": true before the provider makes it.',
+  "exceeds-movements":
+    "A correction takes back only movements that were recorded by themselves, and must leave the provider nothing more to refund. No movement exceeds what the orders cost. Check the amount in the cash book.",
+  "unknown-balance":
+    "Bazaar cannot tell who owes whom. Record how each order was paid, or let your payout program compare the purchase.",
 };
 
 export const api = featureApi({
@@ -78,17 +99,40 @@ export const api = featureApi({
       ...orderRouteOptions,
       summary:
         "Record or correct how an order was paid. An exchange of goods creates a second order, which may have a copy of this order's `reference`. If you change the reference here, that copy changes too.",
+      query: dryRunQuery,
       body: paymentBody,
       changes: { commands: ["set-payment"], counter: orderChangeCounter },
       handle: (call) =>
         withPurchase(call, async (found, reads) => {
-          const { note, ...payment } = call.body;
+          const { note: _, movement: __, ...payment } = call.body;
           const orders = {
             order: call.parameter,
             purchase: numbersOf(found.states),
             sharers: await readSharers(reads, found),
           };
-          submit(call, { kind: "set-payment", ...orders, ...payment }, { note });
+          submitOrDryRun(call, { kind: "set-payment", ...orders, ...payment });
+        }),
+    }),
+    route("POST /orders/:number/movements", {
+      ...orderRouteOptions,
+      summary:
+        "Record money that came in or went out without the payment provider, such as a deposit in cash, the rest of a payment, or a deposit that is handed back. Record it first, and hand money over only if the request is accepted.",
+      query: dryRunQuery,
+      body: movementBody,
+      changes: { commands: ["move-money"], counter: orderChangeCounter },
+      handle: (call) =>
+        withPurchase(call, async (found, reads) => {
+          const { note: _, movement: __, version, correction, ...fields } = call.body;
+          submitOrDryRun(call, {
+            kind: "move-money",
+            order: call.parameter,
+            purchase: numbersOf(found.states),
+            sharers: await readSharers(reads, found),
+            blockedPayments: found.blockedPayments ?? [],
+            ...fields,
+            ...(version !== undefined && { purchaseVersion: version }),
+            ...(correction && { correction }),
+          });
         }),
     }),
     route("POST /orders/:number/purchase/settle", {
@@ -145,7 +189,16 @@ export const api = featureApi({
       status: 422,
       meaning:
         "The payment cannot be recorded for this order, for example because `amountMinor` is more than the order costs. `message` gives the reason.",
+      facts: { obstacle: string },
       message: ({ obstacle }) => obstacleMessages[obstacle],
+    },
+    "movement-refused": {
+      status: 409,
+      meaning:
+        "The amount is more than can be recorded as received or paid out. `availableMinor` is the most that can. `obstacle` is `exceeds-debt`, `provider-refunds`, `exceeds-movements` or `unknown-balance`.",
+      facts: { obstacle: string, availableMinor: integer },
+      message: ({ obstacle, availableMinor }) =>
+        `The amount can be at most ${availableMinor}, so nothing was recorded. ${movementAdvice[obstacle]}`,
     },
     "order-erased": {
       status: 409,
@@ -167,6 +220,15 @@ export const api = featureApi({
               integer,
             ),
           },
+        ),
+      ),
+    },
+    "money-moved": {
+      moved: describe(
+        "Money that came in or, if negative, went out without the payment provider. With `formerMethod`, only its method was corrected.",
+        reply(
+          { number: integer, amountMinor: integer },
+          { correction: boolean, formerMethod: stringEnum(...bookedMethods) },
         ),
       ),
     },

@@ -2,8 +2,14 @@
 
 import { cardRefunders } from "../../../features/orders/operation.ts";
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
-import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
-import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
+import {
+  bookedMethods,
+  movementMethods,
+  paymentWays,
+  payoutOutcomes,
+  payoutReasons,
+} from "../../../market/tables/order-events.ts";
+import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -16,6 +22,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { orderChangeFields } from "../orders/fields/if-revision.ts";
+import { methodFields, movementField } from "../orders/fields/movement-fields.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
 
 export const needReasons = [
@@ -118,6 +125,10 @@ export const purchaseReply = namedSchema(
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),
+      movedMinor: describe(
+        "The sum of what `POST /orders/{number}/movements` has recorded for the purchase: the money that came in, less the money that went out. It is absent if that is 0.",
+        integer,
+      ),
       formerReferences: describe(
         "The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field.",
         array(string),
@@ -187,6 +198,7 @@ export const paymentBody = annotate(
           integerIn(0),
         ),
       ),
+      ...movementField,
       ...orderChangeFields,
     }),
     (body) => {
@@ -226,6 +238,54 @@ export const settlementBody = annotate(object("a settlement", { version, ...orde
   title: "SettlementByHand",
   examples: [{ version: 1 }],
 });
+
+export const movementBody = annotate(
+  convert(
+    object("a movement", {
+      amountMinor: describe(
+        "What the shop has received, or, if negative, paid out. It cannot be 0, or more than is owed.",
+        integerIn(-Number.MAX_SAFE_INTEGER),
+      ),
+      ...methodFields,
+      correction: optional(
+        describe(
+          "If true, this takes back earlier movements that were entered by mistake. For example, -500 takes back 5.00 that never came in.",
+          flag,
+        ),
+      ),
+      formerMethod: optional(
+        describe(
+          "The method under which `amountMinor` was booked by mistake. The cash book then moves it to `method`, and no balance changes.",
+          oneOfWords(...bookedMethods),
+        ),
+      ),
+      version: optional(version),
+      ...orderChangeFields,
+    }),
+    ({ method, reference, ...body }) => {
+      if (body.amountMinor === 0)
+        return invalid("amountMinor cannot be 0; send what came in, or as a negative number what went out");
+      if (body.formerMethod === method) return invalid('"formerMethod" and "method" must differ');
+      if (body.formerMethod && body.correction)
+        return invalid('send either "formerMethod" or "correction"; leave one out');
+      return { ...body, movement: { method, ...(reference !== undefined && { reference }) } };
+    },
+  ),
+  {
+    title: "NewMovement",
+    not: {
+      anyOf: [
+        { required: ["amountMinor"], properties: { amountMinor: { const: 0 } } },
+        { required: ["formerMethod", "correction"], properties: { correction: { const: true } } },
+        ...movementMethods.map((method) => ({
+          required: ["formerMethod", "method"],
+          properties: { formerMethod: { const: method }, method: { const: method } },
+        })),
+      ],
+    },
+    examples: [{ amountMinor: 1, method: "cash" }],
+  },
+);
 
 export const outcomeBody = annotate(
   object("an outcome", {

@@ -8,7 +8,9 @@ import { refundSteps } from "../../../market/money/order-amounts.ts";
 import {
   currentReference,
   droppedSharerOf,
+  movedAmount,
   paymentAmount,
+  paymentByMovements,
   paymentWay,
 } from "../../../market/money/order-payment.ts";
 import {
@@ -52,6 +54,7 @@ function figuresOf(purchase: PurchaseOrders, sharers: readonly number[]) {
       order: state.order.number,
       amountMinor: paymentAmount(state),
       paid: paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
+      ...paymentByMovements(state),
       reference: currentReference(state),
       unpaidMinor: unpaid === "unknown" ? undefined : unpaid,
       unpaidUnknown: unpaid === "unknown" || undefined,
@@ -72,6 +75,7 @@ function figuresOf(purchase: PurchaseOrders, sharers: readonly number[]) {
       missingOrders.length + sharedWith.length > 0 || settlement ? undefined : providerBalance(states),
     version: purchaseVersion(states),
     payments,
+    movedMinor: movedAmount(states) || undefined,
     sharedWith,
     payableMinor: payableAmount(states),
     confirmedMinor: confirmedAmount(states),

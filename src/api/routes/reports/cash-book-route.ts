@@ -1,5 +1,6 @@
 /** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
 import { movementKinds } from "../../../market/money/cash-movements.ts";
+import { bookedMethods } from "../../../market/tables/order-events.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
@@ -51,7 +52,14 @@ const rowReply = namedSchema(
         "What the shop received, or, if negative, paid out. A settlement has no amount.",
         integer,
       ),
-      reference: describe("The refund's reference, such as a chargeback's id.", string),
+      method: describe(
+        "How the money moved. It is `unspecified` if the request did not say. A settlement has no method.",
+        stringEnum(...bookedMethods),
+      ),
+      reference: describe(
+        "The movement's reference, or else the refund's, such as a bank transfer's id.",
+        string,
+      ),
       settled: balanceReply,
       by: actorReply,
       note: describe("The note that was sent with the change.", string),
@@ -80,12 +88,13 @@ async function listCashBook({
   let next: number | undefined;
   for await (const found of readCashBook(reads, period, after)) {
     data.push(...found.rows);
-    // A command has at most one row, so a page can end at any row's position.
     next = data.length > limit ? data[limit - 1]?.position : found.next;
     if (data.length >= limit || context.now() >= untilMs) break;
   }
   const headers = addPositionHeader(uncachedHeaders(context, http, false), reads.position);
-  return respondPage(http, JSON.stringify({ data: data.slice(0, limit), next: next?.toString() }), headers);
+  // The next page begins after a position, so both rows of a change of method are on this one, even beyond `limit`.
+  const rows = data.filter(({ position }) => next === undefined || position <= next);
+  return respondPage(http, JSON.stringify({ data: rows, next: next?.toString() }), headers);
 }
 
 const amountCell = (minor: number | undefined): Cell => (minor === undefined ? undefined : { minor });
@@ -105,6 +114,7 @@ const csvColumns: Readonly<Record<string, (row: CashBookRow, currency: string) =
   key_id: ({ by }) => by?.keyId,
   note: ({ note }) => note,
   position: ({ position }) => position,
+  method: ({ method }) => method,
 };
 
 async function* exportCashBook(

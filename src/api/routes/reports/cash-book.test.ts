@@ -24,7 +24,7 @@ async function openShop(t: TestContext) {
     async exported(query = ""): Promise<readonly string[]> {
       const text = await (await fetch(`${shop.world.url}/reports/cash-book?format=csv${query}`)).text();
       const rows = text.split("\r\n").slice(1, -1);
-      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -4).join());
+      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -5).join());
     },
   };
 }
@@ -65,7 +65,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   assert.deepEqual(await exported(), [
     "2026-12-30,refund,0,'=ada,-5,USD,'+dp_1,,,",
     "2026-12-30,correction,0,'=ada,5,USD,'+dp_1,,,",
-    "2026-12-30,correction,0,'=ada,-1,USD,,,,",
+    "2026-12-30,refund,0,'=ada,-1,USD,,,,",
     "2026-12-30,refund,0,'=ada,-7,USD,dp_2,,,",
     "2026-12-30,correction,0,'=ada,7,USD,dp_2,,,",
   ]);

@@ -6,7 +6,7 @@ import { setImmediate } from "node:timers/promises";
 import type { JournalChange } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
-import { findActor } from "../../../market/changes/actor.ts";
+import { describedMovement, findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { refundReference } from "../../../market/changes/shown-order.ts";
 import type { Balance } from "../../../market/money/balance.ts";
@@ -17,13 +17,13 @@ import {
 } from "../../../market/money/cash-movements.ts";
 import { markOf } from "../../../market/money/order-amounts.ts";
 import { collectPurchase } from "../../../market/money/purchase.ts";
-import { eventsOfKind } from "../../../market/tables/order-events.ts";
+import { type bookedMethods, eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { type Period, type TableReads, workToShow } from "../../http/exports/table-reads.ts";
 import { type Attribution, attributionOf } from "../../http/pages/render-change-page.ts";
 
-/** A movement has `amountMinor`, and a settlement has `settled` instead. */
+/** A movement has `amountMinor` and `method`, and a settlement has `settled` instead. */
 export interface CashBookRow extends Attribution {
   readonly position: number;
   readonly at: Date;
@@ -31,6 +31,7 @@ export interface CashBookRow extends Attribution {
   readonly order: OrderNumber;
   readonly customer: string | undefined;
   readonly amountMinor?: number;
+  readonly method?: (typeof bookedMethods)[number];
   readonly reference?: string | undefined;
   readonly settled?: Balance;
 }
@@ -50,6 +51,7 @@ function affectedOrder(change: JournalChange): OrderNumber | undefined {
     case "order-refunded":
     case "units-returned":
       return markOf(change).isPaidElsewhere ? change.order : undefined;
+    case "money-moved":
     case "payment-changed":
     case "refund-corrected":
     case "refund-reversed":
@@ -81,29 +83,30 @@ async function readOrders(
   return states;
 }
 
-async function readRow(
+/** A change of method has two rows, so that each method adds up by itself. */
+async function readRows(
   reads: TableReads,
   { row, change, order }: Candidate,
   state: OrderState,
-): Promise<CashBookRow | undefined> {
+): Promise<readonly CashBookRow[]> {
   const { position } = row;
   const common = { position, at: new Date(row.at), order, customer: state.order.customer };
-  const attribution = attributionOf(findActor(row), change);
+  const actor = findActor(row);
+  const attribution = attributionOf(actor, change);
   if (change.kind === "purchase-settled") {
     const { states } = await collectPurchase(order, async (number) =>
       number === order ? state : await reads.order(number),
     );
-    return {
-      ...common,
-      kind: "settlement",
-      settled: balanceBeforeSettlement(states, position),
-      ...attribution,
-    };
+    return [
+      { ...common, kind: "settlement", settled: balanceBeforeSettlement(states, position), ...attribution },
+    ];
   }
   const movement = movementAt(state, position);
-  if (movement === undefined) return undefined;
-  const { kind, amountMinor, texts } = movement;
-  return { ...common, kind, amountMinor, reference: refundReference(texts), ...attribution };
+  if (movement === undefined) return [];
+  const { kind, amountMinor, texts, formerMethod } = movement;
+  const { method = "unspecified", reference = refundReference(texts) } = describedMovement(actor) ?? {};
+  const booked: CashBookRow = { ...common, kind, amountMinor, method, reference, ...attribution };
+  return formerMethod ? [{ ...booked, amountMinor: -amountMinor, method: formerMethod }, booked] : [booked];
 }
 
 /**
@@ -124,8 +127,7 @@ export async function* readCashBook(
     const [rows, turn] = [[] as CashBookRow[], new TurnWorkBudget()];
     for (const candidate of candidates) {
       const state = present(states.get(candidate.order), "an order that the journal names");
-      const row = await readRow(reads, candidate, state);
-      if (row !== undefined) rows.push(row);
+      rows.push(...(await readRows(reads, candidate, state)));
       if (turn.shouldYieldAfter(workToShow(state))) await setImmediate();
     }
     yield { rows, next: page.next };

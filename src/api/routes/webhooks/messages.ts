@@ -43,7 +43,7 @@ const hasPersonalData = ({ actor, change }: RenderedChange): boolean =>
   hasPersonalTexts(personalRowOf(schema, change) ?? {}) ||
   // A cancellation shows its order with the texts of all earlier events.
   change.kind === "order-cancelled" ||
-  actor?.note?.reference !== undefined;
+  hasPersonalTexts(actor?.note ?? {});
 
 function toMessage(change: RenderedChange): WebhookMessage {
   const { id, kind, row, json } = change;

@@ -3,17 +3,19 @@
  * which the sorted runs cannot take, because their order numbers must ascend. A checkout writes nothing to it.
  */
 import type Database from "better-sqlite3";
+import type { JournalRow } from "../../../market/changes/change.ts";
 import { referenceDigest } from "../../../market/money/order-payment.ts";
-import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import { refundFinder } from "./refund-finder.ts";
 
-/** Returns a function that indexes an event, if it belongs in the table. */
-export function paymentEventWriter(database: Database.Database): (event: OrderEvent) => void {
+const indexedKinds = new Set(["payment-changed", "payout-recorded", "money-moved", "order-left-unpaid"]);
+
+/** Returns a function that indexes those changes of a journal row that belong in the table. */
+export function paymentEventWriter(database: Database.Database): (row: JournalRow) => void {
   const add = database.prepare("INSERT INTO payment_events VALUES (?, ?, ?)");
-  return (event) => {
-    if ("digest" in event) add.run(event.order, event.position, event.digest);
-    else if (event.kind === "payment-changed" || event.kind === "payout-recorded")
-      add.run(event.order, event.position, null);
+  return ({ position, entries }) => {
+    for (const change of entries as readonly { kind: string; order?: number; digest?: number }[])
+      if (indexedKinds.has(change.kind) || (change.kind === "payment-erased" && "digest" in change))
+        add.run(change.order, position, change.digest ?? null);
   };
 }
 

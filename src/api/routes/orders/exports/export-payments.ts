@@ -8,7 +8,7 @@ import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
 import { grandTotal, type RefundStep, refundSteps } from "../../../../market/money/order-amounts.ts";
-import { currentReference, paymentAmount, statedWay } from "../../../../market/money/order-payment.ts";
+import { currentReference, receivedElsewhere, statedWay } from "../../../../market/money/order-payment.ts";
 import {
   type RefundBreakdown,
   withBreakdowns,
@@ -79,7 +79,7 @@ function* paymentsAndRefunds(
       feeMinor: amountOf("fee"),
     },
     taxes: collectedTaxes(order),
-    paidElsewhereMinor: statedWay(state) === "elsewhere" ? paymentAmount(state) : undefined,
+    paidElsewhereMinor: receivedElsewhere(state) || (statedWay(state) === "elsewhere" ? 0 : undefined),
     unpaid,
   };
   const refunds = withRefundedTaxes(order, withBreakdowns(order, refundSteps(state)));

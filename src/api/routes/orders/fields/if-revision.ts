@@ -33,6 +33,7 @@ const changeTexts: Readonly<Record<string, string>> = {
   "order-changed": "its address or notes were changed",
   "payment-changed": "its payment was corrected",
   "purchase-settled": "its money was settled by hand",
+  "money-moved": "money was recorded as received or paid out",
   "units-returned": "units were returned or exchanged",
   "order-cancelled": "it was cancelled",
   "customer-erased": "its customer was erased",

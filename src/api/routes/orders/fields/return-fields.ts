@@ -14,6 +14,7 @@ import {
   type Reader,
   type ValuesOf,
 } from "../../../http/schemas/reader.ts";
+import { movementField } from "./movement-fields.ts";
 import { restockField } from "./restock.ts";
 
 const { linesPerOrder } = requestLimits;
@@ -52,6 +53,7 @@ export const paidElsewhereFields = {
       flag,
     ),
   ),
+  ...movementField,
 };
 
 export const returnFields = {

@@ -321,7 +321,7 @@ export const orderOptionalFields = {
     stringEnum(...paymentWays),
   ),
   paidMinor: describe(
-    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`.",
+    "The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. If `paid` is `elsewhere`, it includes the order's movements.",
     integer,
   ),
   originalReference: describe(

@@ -5,7 +5,8 @@ import { itemId } from "../../../../lib/units.ts";
 import type { Side } from "../../../../market/definition/definition.ts";
 import type { Mutable } from "../../../../market/tables/rows.ts";
 import { requestLimits } from "../../../../market/values/request-limits.ts";
-import type { Problem } from "../../../http/request/problem.ts";
+import { type Problem, problem } from "../../../http/request/problem.ts";
+import type { StaffEntries } from "../../../http/route.ts";
 import { flag, oneOfWords, price, quantity, sku, text } from "../../../http/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../../http/schemas/reader.ts";
 import {
@@ -25,6 +26,7 @@ import { rawJsonSchema } from "../../../http/schemas/replies.ts";
 import { itemIdentifierFields } from "../../items/link-fields.ts";
 import { ticketField, type WithTicket } from "../../waiting-room/ticket.ts";
 import { adjustmentsField, metadataField } from "../fields/detail-fields.ts";
+import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";
 
 const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
 
@@ -212,13 +214,25 @@ export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] 
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
 
-export const orderBody = publishAs(
-  convert(object("an order", { ...orderFields, ...amountFields }), readOrder),
-  {
-    title: "NewOrder",
-    oneOf: [...orderSchemas("buy", amountFields), ...orderSchemas("sell")],
-  },
-);
+const newOrderFields = { ...orderFields, ...amountFields, ...paidAtOnceFields };
+
+export type NewOrder = WithTicket<OrderRequest> &
+  StaffEntries & { readonly paidElsewhere?: true; readonly unpaid?: true };
+
+function readNewOrder(body: ValuesOf<typeof newOrderFields>): NewOrder | Invalid {
+  const order = readOrder(body);
+  if (order instanceof Invalid || (body.paid ?? body.movement) === undefined) return order;
+  if (order.side === "sell")
+    return invalid('"paid" and "movement" do not apply to orders of type "sell"; leave them out');
+  const payment = readPaidAtOnce(body);
+  return payment instanceof Invalid ? payment : { ...order, ...payment, movement: body.movement };
+}
+
+export const orderBody = publishAs(convert(object("an order", newOrderFields), readNewOrder), {
+  title: "NewOrder",
+  oneOf: [...orderSchemas("buy", { ...amountFields, ...paidAtOnceFields }), ...orderSchemas("sell")],
+  not: { anyOf: contradictoryPaymentSchemas.slice(0, 2) },
+});
 
 /** The body of a batch. `readOrderInBatch` validates its orders later, because validating all at once would block the thread. */
 export const batchBody = object("a batch", {
@@ -231,5 +245,8 @@ export const batchBody = object("a batch", {
  */
 export function readOrderInBatch(body: unknown, place: number): WithTicket<OrderRequest> | Problem {
   const order = readValue(orderBody, body);
-  return "status" in order ? { ...order, message: `orders[${place}]: ${order.message}` } : order.value;
+  if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
+  return (order.value.paidElsewhere ?? order.value.unpaid)
+    ? problem("malformed", `orders[${place}]: an order in a batch cannot have "paid"; place it by itself`)
+    : order.value;
 }

@@ -36,8 +36,15 @@ export async function readPurchase(
     if (state === undefined || state.order.position > reads.position) return undefined;
     return { order: state.order, ...changesAsOf(state, reads.position) };
   });
+  return await withBlockedPayments(reads, purchase);
+}
+
+/** A payment that a correction has removed makes the balance unknown, unless no program can have refunded it. */
+export async function withBlockedPayments(
+  reads: TableReads,
+  purchase: PurchaseOrders,
+): Promise<PurchaseOrders> {
   const { states } = purchase;
-  // A payment that a correction has removed makes the balance unknown, unless no program can have refunded it.
   const [current, blockedPayments] = [referencesOf(states), [] as number[]];
   for (const id of referencesOf(statesBeforeStatements(states).flat())) {
     if (current.includes(id)) continue;

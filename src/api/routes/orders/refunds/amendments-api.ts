@@ -19,6 +19,7 @@ import {
 import { data, integer } from "../../../http/schemas/replies.ts";
 import { metadataChangeField } from "../fields/detail-fields.ts";
 import { orderChangeFields } from "../fields/if-revision.ts";
+import { checkMovement, unmarkedMovementSchema } from "../fields/movement-fields.ts";
 import { lineUnitsFields, paidElsewhereFields } from "../fields/return-fields.ts";
 import { orderPathParameter, orderReply } from "../fields/schemas.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
@@ -67,7 +68,7 @@ const refundBody = convert(
     ...paidElsewhereFields,
     ...orderChangeFields,
   }),
-  withOnePart,
+  (body) => checkMovement(body) ?? withOnePart(body),
 );
 
 const correctionBody = convert(
@@ -134,12 +135,12 @@ export const api = featureApi({
       query: dryRunQuery,
       body: annotate(refundBody, {
         title: "NewRefund",
-        not: { required: ["of", "line"] },
+        not: { anyOf: [{ required: ["of", "line"] }, unmarkedMovementSchema] },
         examples: [{ refundMinor: 1 }],
       }),
       changes: { commands: ["refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, ...refund } = call.body;
+        const { note: _, movement: __, ...refund } = call.body;
         submitOrDryRun(call, { kind: "refund", order: call.parameter, ...refund });
       },
     }),
@@ -155,7 +156,7 @@ export const api = featureApi({
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, reallocate, ...correction } = call.body;
+        const { note: _, movement: __, reallocate, ...correction } = call.body;
         submitOrDryRun(call, {
           kind: "correct-refund",
           order: call.parameter,

@@ -22,6 +22,7 @@ import { data, integer } from "../../../http/schemas/replies.ts";
 import { invalidTicketError, withAdmission } from "../../waiting-room/ticket.ts";
 import { metadataField } from "../fields/detail-fields.ts";
 import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";
 import {
   readReturn,
   returnedLines,
@@ -68,6 +69,7 @@ const exchangeFields = {
       flag,
     ),
   ),
+  ...paidAtOnceFields,
   ...orderChangeFields,
 };
 
@@ -76,11 +78,9 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
   const { side: _, ...purchase } = order;
-  const { differenceMinor, offer, note, paidElsewhere } = body;
-  if (paidElsewhere && purchase.reference !== undefined)
-    return invalid(
-      '"reference" names a payment at the provider, so it cannot be combined with "paidElsewhere"; put your text in "note"',
-    );
+  const { differenceMinor, offer, note, movement } = body;
+  const payment = readPaidAtOnce(body);
+  if (payment instanceof Invalid) return payment;
   if (offer && purchase.sourcing)
     return invalid(
       '"offer" cannot be combined with "from" or "split", because the offer already determines which locations the units come from; leave out "from" and "split"',
@@ -90,11 +90,12 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
       returned,
       ...purchase,
       ...(offer && { offer }),
-      ...(paidElsewhere && { paidElsewhere }),
+      ...payment,
       ...preconditionOf(body),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
     note,
+    movement,
   };
 });
 
@@ -108,10 +109,7 @@ export const api = featureApi({
       body: annotate(newExchangeSchema, {
         title: "NewExchange",
         not: {
-          anyOf: [
-            writeOffWithLocationSchema,
-            { required: ["paidElsewhere", "reference"], properties: { paidElsewhere: { const: true } } },
-          ],
+          anyOf: [writeOffWithLocationSchema, ...contradictoryPaymentSchemas],
         },
         examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
       }),
@@ -124,7 +122,7 @@ export const api = featureApi({
         return submit(
           call,
           { kind: "exchange", order: call.parameter, ...request },
-          { note: call.body.note },
+          { note: call.body.note, movement: call.body.movement },
         );
       },
     }),

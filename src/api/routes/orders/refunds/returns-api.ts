@@ -7,6 +7,7 @@ import { annotate, convert, Invalid, object } from "../../../http/schemas/reader
 import { data, integer, string } from "../../../http/schemas/replies.ts";
 import { quantityErrorFields, quote, unitsText } from "../../items/refusals.ts";
 import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import { checkMovement, unmarkedMovementSchema } from "../fields/movement-fields.ts";
 import {
   paidElsewhereFields,
   readReturn,
@@ -20,8 +21,8 @@ import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
 const returnBody = convert(
   object("a return", { lines: returnedLines, ...returnFields, ...paidElsewhereFields, ...orderChangeFields }),
   (body) => {
-    const returned = readReturn(body.lines, body);
-    const { note, paidElsewhere } = body;
+    const returned = checkMovement(body) ?? readReturn(body.lines, body);
+    const { note, movement, paidElsewhere } = body;
     return returned instanceof Invalid
       ? returned
       : {
@@ -31,6 +32,7 @@ const returnBody = convert(
             ...preconditionOf(body),
           },
           note,
+          movement,
         };
   },
 );
@@ -45,7 +47,7 @@ export const api = featureApi({
       query: dryRunQuery,
       body: annotate(returnBody, {
         title: "NewReturn",
-        not: writeOffWithLocationSchema,
+        not: { anyOf: [writeOffWithLocationSchema, unmarkedMovementSchema] },
         examples: [{ lines: [{ line: 0, quantity: 1 }] }],
       }),
       reply: data(orderReply),

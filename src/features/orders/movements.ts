@@ -1,0 +1,135 @@
+/**
+ * Records money that came in or went out beside an order's payment and refunds, such as a deposit in cash. The provider
+ * should hold the charge less all movements, and a payout program refunds the excess. So a movement is refused if it
+ * would make that program pay, or pay out what the program may pay too.
+ */
+import { list, type RecordOf, varint } from "../../lib/codec.ts";
+import { moneyMoved, payoutPrompted } from "../../market/changes/event-changes.ts";
+import { command, excludeFromRetryHash } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
+import { balanceOf, isDebtKnown, replayEntries } from "../../market/money/balance.ts";
+import { grandTotal } from "../../market/money/order-amounts.ts";
+import { movementsOf } from "../../market/money/order-payment.ts";
+import {
+  lastSettlementByHand,
+  latestOutcome,
+  type PurchaseOrders,
+  sharersMax,
+} from "../../market/money/purchase.ts";
+import { recordChange, recordEvent } from "../../market/state/transaction.ts";
+import { movementFields } from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { safeDefaultsSince } from "../../market/versions.ts";
+import { checkEventLimit } from "./amendments.ts";
+import { ifRevisionField } from "./if-revision.ts";
+import {
+  foundOrders,
+  loadPurchase,
+  movementRefused,
+  paymentNotApplicable,
+  purchaseBody,
+  purchaseCommandDefaults,
+  replyWith,
+} from "./payouts.ts";
+
+const movementBody = {
+  ...purchaseBody,
+  /** Only a restore sends `insteadMinor`, because it does not carry the outcome by which that was decided. */
+  ...movementFields,
+  sharers: foundOrders(sharersMax),
+  blockedPayments: excludeFromRetryHash(list(varint())),
+  ...ifRevisionField,
+};
+type MovementRequest = RecordOf<typeof movementBody>;
+
+/** How much of the earlier movements in the other direction a correction may take back. */
+function correctableAmount(states: readonly OrderState[], isIn: boolean): number {
+  const standing = states.flatMap(movementsOf).map(({ amountMinor, insteadMinor = 0, correction }) => {
+    const wasIn = amountMinor > 0 === (correction === undefined);
+    return wasIn === isIn ? 0 : amountMinor + insteadMinor;
+  });
+  if (!isIn) return sum(standing);
+  // While the provider holds money, it would refund whatever comes in beyond the buyer's debt.
+  const { debtMinor, heldMinor } = replayEntries(states);
+  return Math.min(-sum(standing), heldMinor > 0 ? debtMinor : Number.POSITIVE_INFINITY);
+}
+
+/** The largest amount that may move, and what forbids more. */
+function limitOf(
+  purchase: PurchaseOrders,
+  { amountMinor, correction, formerMethod, sharers }: MovementRequest,
+) {
+  const [{ states }, isIn] = [purchase, amountMinor > 0];
+  // No program pays for a change of method, or after a settlement by hand.
+  if (formerMethod ?? lastSettlementByHand(states))
+    return {
+      obstacle: "exceeds-movements",
+      availableMinor: sum(states.map(({ order }) => grandTotal(order))),
+    } as const;
+  if (correction)
+    return {
+      obstacle: "exceeds-movements",
+      availableMinor: Math.max(0, correctableAmount(states, isIn)),
+    } as const;
+  const balance = balanceOf(purchase, sharers.length > 0);
+  const availableMinor = balance.owedBy === (isIn ? "buyer" : "shop") ? (balance.amountMinor ?? 0) : 0;
+  const mayProviderPay = balance.providerRefundsMinor || latestOutcome(states)?.reason === "transferring";
+  const ordinary = isDebtKnown(states, balance) ? "exceeds-debt" : "unknown-balance";
+  return { obstacle: !isIn && mayProviderPay ? "provider-refunds" : ordinary, availableMinor } as const;
+}
+
+/** The records explain what the provider cannot pay. A program has reported any further debt as a transfer not made. */
+function replacedRefunds(
+  states: readonly OrderState[],
+  { amountMinor, correction, formerMethod }: MovementRequest,
+): number {
+  if (correction ?? formerMethod ?? lastSettlementByHand(states)) return 0;
+  return Math.max(0, Math.min(0, replayEntries(states).debtMinor) - amountMinor);
+}
+
+const moveMoney = command({
+  ...purchaseCommandDefaults,
+  kind: "move-money",
+  code: 77,
+  since: safeDefaultsSince,
+  body: movementBody,
+  problem: ({ amountMinor }) => (amountMinor === 0 ? "a movement needs an amount" : undefined),
+  refusals: [...purchaseCommandDefaults.refusals, paymentNotApplicable, movementRefused],
+  changes: [moneyMoved, payoutPrompted],
+  decide(transaction, request) {
+    const found = loadPurchase(transaction, request);
+    if (found.reason !== undefined) return found;
+    const { order, amountMinor, correction, formerMethod, blockedPayments } = request;
+    if (found.named.order.side !== "buy")
+      return { reason: "payment-not-applicable", obstacle: "sell-order" } as const;
+    // The money of a movement that a restore repeats has moved, whatever the restored market would allow.
+    const isCarried = transaction.actor?.carriedFrom !== undefined;
+    if (!isCarried) {
+      const tooMany = checkEventLimit(found.named, "money-moved");
+      if (tooMany !== undefined) return tooMany;
+      const { obstacle, availableMinor } = limitOf({ ...found, blockedPayments }, request);
+      if (Math.abs(amountMinor) > availableMinor)
+        return { reason: "movement-refused", obstacle, availableMinor } as const;
+    }
+    const insteadMinor = isCarried ? request.insteadMinor : replacedRefunds(found.states, request);
+    recordEvent(transaction, found.named, {
+      kind: "money-moved",
+      order,
+      amountMinor,
+      ...(insteadMinor && { insteadMinor }),
+      ...(correction && { correction }),
+      ...(formerMethod && { formerMethod }),
+    });
+    if (formerMethod === undefined) recordChange(transaction, payoutPrompted, { orders: [order] });
+    return replyWith(transaction, request);
+  },
+  describe: ({ order, amountMinor }) => `record a movement of ${amountMinor} for order ${order}`,
+});
+
+export const movements = {
+  name: "movements",
+  tables: [],
+  commands: [moveMoney],
+  queries: [],
+} as const satisfies Feature;
