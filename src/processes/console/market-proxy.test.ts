@@ -9,6 +9,7 @@ test("the console's allowlist includes the calls that the order page makes, and 
     "refunds",
     "exchange",
     "payment",
+    "movements",
     "purchase/settle",
     "fulfillments",
     "fulfillments/cancel",

@@ -358,6 +358,7 @@ export function buildApiTestTable(definition: MarketDefinition, isStandalone = f
     ),
     rowBuilderFor("GET /purchases")("no purchases", "/purchases?before=0", expectData([])),
     ofMissingOrder("POST", "/payment", { paid: "elsewhere" }),
+    ofMissingOrder("POST", "/movements", { amountMinor: 1, method: "cash" }),
     ofMissingOrder("POST", "/purchase/settle", { version: 1 }),
     ofMissingOrder("POST", "/purchase/outcome", { version: 1, outcome: "settled", amountMinor: 0 }),
     ofMissingOrder("POST", "/fulfillments", {}),
