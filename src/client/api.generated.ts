@@ -1707,7 +1707,7 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee";
             /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`. */
+            /** @description Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, you must also send `paidElsewhere`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;

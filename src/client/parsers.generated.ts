@@ -1830,6 +1830,7 @@ export const refusalDetails = {
   "customer-limit": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, product: f.text}, required: ["name","requested","available"] },
   "price-changed": { parsers: {name: f.text, line: f.number, priceMinor: f.number, limitMinor: f.number}, required: ["name","priceMinor","limitMinor"] },
   "invalid-adjustments": { parsers: {why: f.text, grandTotalMinor: f.number, expectedMinor: f.number}, required: ["why"] },
+  "field-required": { parsers: {field: f.text}, required: ["field"] },
   "side-not-allowed": { parsers: {type: f.text}, required: ["type"] },
   "nothing-to-write-off": { parsers: {}, required: [] },
   "already-cancelled": { parsers: {order: f.number}, required: ["order"] },

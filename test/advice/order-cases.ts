@@ -127,6 +127,17 @@ export const orderCases: Cases = {
     (_, amount) => ({ differenceMinor: Number(amount) }),
   ),
 
+  "field-required on refunds": corrected(
+    () => ({ reference: "ticket-78" }),
+    /Send "paidElsewhere": false/,
+    () => ({ paidElsewhere: false }),
+  ),
+  "field-required on exchange": async (a) => {
+    const adjustments = [{ kind: "tax", amountMinor: 19 }];
+    a.parameter = (await a.ok("POST /orders", { name: a.bought, quantity: 1, adjustments })).number;
+    await a.refused(/as "adjustments", or \[\]/);
+    await a.retry({ adjustments: [] });
+  },
   "refund-too-large": corrected(
     () => ({ refundMinor: 999 }),
     /at most (\d+)/,

@@ -26,7 +26,13 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { allocationsSince, correctionsSince, integritySince } from "../../market/versions.ts";
 import { ifRevisionField } from "./if-revision.ts";
 import { allocationField, orderRules } from "./order-request.ts";
-import { missingOrCancelledRefusals, orderStateReply, refundTooLarge, toOrderStateReply } from "./replies.ts";
+import {
+  fieldRequired,
+  missingOrCancelledRefusals,
+  orderStateReply,
+  refundTooLarge,
+  toOrderStateReply,
+} from "./replies.ts";
 
 /**
  * Maximum number of events of one kind, such as refunds, per order. A limit is needed because a reply lists all events
@@ -78,7 +84,7 @@ const refundCommand = command({
     ...ifRevisionField,
   },
   affects: affectsNoItems,
-  refusals: [...missingOrCancelledRefusals, refundTooLarge, tooManyEvents, lineNotFound],
+  refusals: [...missingOrCancelledRefusals, refundTooLarge, tooManyEvents, lineNotFound, fieldRequired],
   changes: [orderRefunded],
   decide(transaction, { order, refundMinor, reference, of, line, paidElsewhere }) {
     const state = loadOrderState(transaction, order);
@@ -91,6 +97,11 @@ const refundCommand = command({
       return { reason: "line-not-found", line } as const;
     if (refundMinor > available)
       return { reason: "refund-too-large", requested: refundMinor, available } as const;
+    // A restore repeats old refunds as they were.
+    const mustSayHow =
+      orderRules.of(transaction.market).requiresRefundWay && transaction.actor?.carriedFrom === undefined;
+    if (mustSayHow && reference !== undefined && paidElsewhere === undefined)
+      return { reason: "field-required", field: "paidElsewhere" } as const;
     const texts = reference !== undefined && {
       texts: { ...erasureFieldsFor(transaction, state.order.customer), reference },
     };

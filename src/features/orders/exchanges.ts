@@ -3,14 +3,15 @@
  * as if the return had happened. The return's refund is not paid out, but credited to the new order.
  */
 
-import { optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
+import { constant, optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { orderLeftUnpaid } from "../../market/changes/event-changes.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
-import { command } from "../../market/core/command.ts";
+import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
+import { taxesOf } from "../../market/money/allocation/payment-parts.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
 import { currentReference, isErased } from "../../market/money/order-payment.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
@@ -45,6 +46,7 @@ import {
   totalPriceOf,
 } from "./place-order.ts";
 import {
+  fieldRequired,
   invalidAdjustments,
   lineRefusals,
   missingOrCancelledRefusals,
@@ -75,6 +77,8 @@ const exchangeBody = {
    */
   offer: optional(2048, hash),
   ...paymentFlags,
+  /** Set if the request had no list of adjustments, not even an empty one. */
+  adjustmentsOmitted: excludeFromRetryHash(optional(8192, constant(true))),
   ...ifRevisionField,
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
@@ -132,6 +136,9 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   const plan = planExchange(transaction, request);
   if ("reason" in plan) return plan;
   const { state, customer, returned, restocked, refundMinor: creditMinor } = plan;
+  // The credit gives back the old order's tax. Only the shop knows whether the new goods have one.
+  if (request.adjustmentsOmitted && taxesOf(state.order).length > 0)
+    return { reason: "field-required", field: "adjustments" } as const;
   const isKept = customer === undefined || isSameCustomer(state.order.customer, customer);
   const purchase = {
     ...request,
@@ -175,7 +182,9 @@ const exchangeCommand = command({
   kind: "exchange",
   code: 230,
   since: (request) =>
-    request.unpaid ? safeDefaultsSince : Math.max(integritySince, minRulesForAdjustments(request)),
+    request.unpaid || request.adjustmentsOmitted
+      ? safeDefaultsSince
+      : Math.max(integritySince, minRulesForAdjustments(request)),
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),
@@ -197,6 +206,7 @@ const exchangeCommand = command({
     ...returnRefusals,
     ...lineRefusals,
     invalidAdjustments,
+    fieldRequired,
     refusal("difference-changed", 230, differenceFields),
   ],
   changes: [unitsReturned, orderPlaced, orderLeftUnpaid],

@@ -141,6 +141,8 @@ export const orderRules = defineRuleSet(
     storesSkus: false,
     /** Whether an included tax that names no part is in every price without a tax of its own. If not, it is in the lines. */
     spreadsIncludedTax: false,
+    /** Whether a refund with a reference must say how it is paid. If not, it counts as paid elsewhere. */
+    requiresRefundWay: false,
   },
   {
     [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
@@ -148,7 +150,7 @@ export const orderRules = defineRuleSet(
     [balancesSince]: { refundsFollowBalances: true },
     [allocationsSince]: { storesAllocations: true },
     [connectorsSince]: { skipsRedundantPatches: true, storesSkus: true },
-    [safeDefaultsSince]: { spreadsIncludedTax: true },
+    [safeDefaultsSince]: { spreadsIncludedTax: true, requiresRefundWay: true },
   },
 );
 

@@ -94,6 +94,14 @@ export const invalidAdjustments = asTransient(
   ({ why }) => why === "grand-total",
 );
 
+/**
+ * Two readings of the request would move different money, and `field` would decide. It is not stored, because an
+ * empty list of adjustments has the same retry hash as none.
+ */
+export const fieldRequired = asTransient(
+  refusal("field-required", 185, { field: choice(["paidElsewhere", "adjustments"]) }, ({ field }) => field),
+);
+
 export const shippedUnitsRefusal = refusal("order-fulfilled", 214, { line: lineIndex });
 
 const lineRefusalFields = { line: lineIndex, ...itemRefusalFields };

@@ -153,7 +153,7 @@ test("a review promises no shelf to a download, and notices a chargeback that is
   await buy(shop, ["Ebook"], []);
   const { shown } = await previewRefund(shop, 0, "return", { ...oneOf(0), location: "north" });
   assert.match(`${shown.units}`, /at north, unless it is a download\.$/);
-  const chargeback = { refundMinor: 1, reference: "dp_1" };
+  const chargeback = { refundMinor: 1, reference: "dp_1", paidElsewhere: true };
   const isUsed = async () => (await previewRefund(shop, 0, "refund", chargeback)).shown.isReferenceUsed;
   assert.equal(await isUsed(), false);
   await shop.ok("POST /orders/0/refunds", chargeback);

@@ -139,7 +139,11 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.deepEqual(await refunded(session), [100, 100]);
       await refundInDashboard(session, 50);
       await operator.refundOrder(number, { refundMinor: 50 });
-      await operator.refundOrder(number, { refundMinor: 70, reference: "du_chargeback" });
+      await operator.refundOrder(number, {
+        refundMinor: 70,
+        paidElsewhere: true,
+        reference: "du_chargeback",
+      });
       const withdrawn = await operator.correctRefund(number, { refundId: 1, refundMinor: 0 });
       assert.equal(withdrawn.kind, "changed");
       await operator.refundOrder(number, { refundMinor: 100 });

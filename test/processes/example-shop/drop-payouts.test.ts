@@ -47,7 +47,7 @@ test("refunds are paid out once", async (t) => {
 
   await t.test("what was paid by bank transfer is not paid again", async () => {
     const order = await buy();
-    await order.refund(100, { reference: "bank transfer" });
+    await order.refund(100, { paidElsewhere: true, reference: "bank transfer" });
     await order.takeBack({ paidElsewhere: true });
     await operator.cancelOrder(order.number, { paidElsewhere: true });
     await order.shows([]);

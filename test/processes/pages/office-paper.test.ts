@@ -126,7 +126,11 @@ test("the back office reads like the paper that it replaces", { skip: skipWithou
     assert.deepEqual(await readFigures(), expected);
     await market.advanceTime(12 * hourMs);
     await api(`orders/${first.number}/return`, { lines: [{ line: 1, quantity: 1 }] });
-    await api(`orders/${disputed.number}/refunds`, { refundMinor: 1_070, reference: "dp_1" });
+    await api(`orders/${disputed.number}/refunds`, {
+      refundMinor: 1_070,
+      paidElsewhere: true,
+      reference: "dp_1",
+    });
     await page.reload();
     assert.deepEqual(await readFigures(), expected);
     await assertAccessible(page, "overview");

@@ -49,7 +49,11 @@ export async function shopWithFormulas(t: TestContext, seed: number, orders: num
       metadata: { address, [anyText()]: anyText(), [draw()]: anyText() },
       adjustments: [{ kind: "tax", label: draw(), amountMinor: 150 }],
     });
-    await shop.ok(`POST /orders/${order}/refunds`, { refundMinor: 125, reference: draw() });
+    await shop.ok(`POST /orders/${order}/refunds`, {
+      refundMinor: 125,
+      paidElsewhere: true,
+      reference: draw(),
+    });
   }
   const download = async (path: string): Promise<string> => {
     const reply = await fetch(shop.world.url + path);

@@ -80,3 +80,38 @@ test("an integer that is missing or out of range is refused with its field and i
       { field: "lines[0].quantity", minimum: 1, maximum: 1_000_000 },
     );
 });
+
+test("a refund with a reference must say how it is paid, but the retry of one that 1.0 accepted gets its reply", async (t) => {
+  const { ok, refused, upgrade } = await shopFor(t, { rules: 15 });
+  await ok("POST /orders", { name: "FishCo", quantity: 1, reference: "card-1" });
+  const [refund, ticket] = ["POST /orders/0/refunds", { refundMinor: 1, reference: "ticket-78" }];
+  const [oldKey, newKey] = [{ "idempotency-key": "old" }, { "idempotency-key": "new" }];
+  const accepted = await ok(refund, ticket, oldKey);
+  await upgrade();
+  assert.deepEqual(await ok(refund, ticket, oldKey), accepted);
+  for (const request of [refund, `${refund}?dryRun=true`])
+    assert.equal((await refused("field-required", request, ticket, newKey)).field, "paidElsewhere");
+  await ok(refund, { ...ticket, paidElsewhere: false }, newKey);
+  assert.equal((await ok("GET /orders/0/purchase")).payableMinor, 1);
+});
+
+test("the exchange of a taxed order needs adjustments, which may be empty", async (t) => {
+  const { ok, refused, add, quantities } = await shopFor(t);
+  await add("Mug", { quantity: 9 });
+  const exchange = { return: [{ line: 0, quantity: 1 }], lines: [mug] };
+  for (const included of [false, true]) {
+    const { number } = await ok("POST /orders", {
+      ...mug,
+      adjustments: [{ kind: "tax", amountMinor: 16, included }],
+    });
+    const [request, key] = [`POST /orders/${number}/exchange`, { "idempotency-key": `exchange-${number}` }];
+    for (const adjustments of [undefined, null])
+      assert.equal(
+        (await refused("field-required", request, { ...exchange, adjustments }, key)).field,
+        "adjustments",
+      );
+    const untaxed = await ok(request, { ...exchange, adjustments: [] }, key);
+    await ok(`POST /orders/${untaxed.number}/exchange`, exchange);
+  }
+  assert.deepEqual(await quantities("Mug"), [7]);
+});

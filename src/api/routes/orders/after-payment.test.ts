@@ -244,7 +244,7 @@ test("the metadata of an order or hold is hidden from strangers, and erased toge
   const many = Object.fromEntries(Array.from({ length: 19 }, (_, i) => [`key ${i}`, ""]));
   await shop.refused("metadata-too-large", "PATCH /orders/0", { metadata: many }, { authorization });
   await ok("POST /orders/0/fulfillments", { tracking: "PRIVATE" });
-  await ok("POST /orders/0/refunds", { refundMinor: 1, reference: "PRIVATE" });
+  await ok("POST /orders/0/refunds", { refundMinor: 1, paidElsewhere: true, reference: "PRIVATE" });
   await ok("POST /orders/0/exchange", { return: firstLineUnits(1), ...bodyWithLines({ FishCo: 1 }) });
   await ok("POST /orders/0/cancel");
   assert.doesNotMatch(

@@ -80,6 +80,16 @@ export const orderRefusals: Views["refusals"] & Required<Pick<Views["refusals"],
       return `${problem} Nothing was ordered: correct the adjustments, and send the request again.`;
     },
   },
+  "field-required": {
+    status: 422,
+    meaning:
+      "Without the field that `field` names, the request has two readings that move different money. Nothing was recorded.",
+    facts: { field: string },
+    message: ({ field }) =>
+      field === "adjustments"
+        ? 'The old order has a tax, so say what applies to the new goods. Send their taxes as "adjustments", or [] if they have none.'
+        : 'A reference does not say who pays this refund. Send "paidElsewhere": false if the payment provider is to pay it, or true if the buyer gets the money in another way.',
+  },
   "side-not-allowed": {
     status: 422,
     meaning: "The market does not take orders of this `type` (`buy` or `sell`).",

@@ -59,7 +59,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   });
   await ok("POST /orders/0/refunds/correct", { refundId: 2, refundMinor: 0 });
   await ok("POST /orders/0/refunds/correct", { refundId: 1, paidElsewhere: true });
-  await ok("POST /orders/0/refunds", { refundMinor: 700, reference: "dp_2" });
+  await ok("POST /orders/0/refunds", { refundMinor: 700, paidElsewhere: true, reference: "dp_2" });
   await reverse(5);
 
   assert.deepEqual(await exported(), [

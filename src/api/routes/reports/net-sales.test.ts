@@ -103,20 +103,21 @@ async function trade(t: TestContext, seed: number, timeZone: string) {
       adjustments.push({ kind: "discount", line, amountMinor: -amount });
     for (const [line, { price, quantity }] of bought.entries())
       charge({ line }, price * quantity - (discounts[line] ?? 0), quantity);
+    const hasShipping = random() < 0.5;
     if (isOrderWide)
       addTax(
         `19% ${included}`,
         sale.parts.reduce((all, { tax }) => all + tax, 0),
-        {},
+        included && hasShipping ? { of: "goods" } : {},
       );
-    if (random() < 0.5) {
+    if (hasShipping) {
       adjustments.push(
         { kind: "shipping", amountMinor: 590 },
         { kind: "discount", of: "shipping", amountMinor: -100 },
       );
       if (!isOrderWide) charge({ of: "shipping" }, 490, 0);
       else {
-        sale.doubtful.push(`19% ${included}`);
+        if (!included) sale.doubtful.push(`19% ${included}`);
         sale.parts.push({ target: { of: "shipping" }, labels: sale.doubtful, units: 0, gross: 490, tax: 0 });
       }
     }

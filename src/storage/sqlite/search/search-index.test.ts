@@ -62,7 +62,14 @@ function placeOrders(count: number): number {
     );
     const target = { order: orderNumber(shop.market.nextOrder - 1), by: { note: `ask ${customer}` } };
     applyEntry(
-      { kind: "refund", id: nextRequestId(), ...target, refundMinor: 1, reference: `back to ${customer}` },
+      {
+        kind: "refund",
+        id: nextRequestId(),
+        ...target,
+        refundMinor: 1,
+        paidElsewhere: true,
+        reference: `back to ${customer}`,
+      },
       i % 2 === 0
         ? { kind: "annotate-order", id: nextRequestId(), ...target, metadata: address("ΟΔΟΣ") }
         : { kind: "fulfill", id: nextRequestId(), ...target, tracking: `DHL_${i} ${customer}` },

@@ -28,9 +28,9 @@ test("the sales report and the payments export count each payment and refund on 
   world.market.wallClock = Date.parse(day(2));
   const one = [{ line: 0, quantity: 1 }];
   await ok("POST /orders/0/return", { lines: one });
-  await ok("POST /orders/0/refunds", { refundMinor: 5, of: "fee", reference: "=1" });
-  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Hoodie: 1 }) });
-  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Cap: 1 }) });
+  await ok("POST /orders/0/refunds", { refundMinor: 5, of: "fee", paidElsewhere: true, reference: "=1" });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Hoodie: 1 }), adjustments: [] });
+  await ok("POST /orders/0/exchange", { return: one, ...bodyWithLines({ Cap: 1 }), adjustments: [] });
   world.market.wallClock = Date.parse(day(3));
   for (const number of [0, 1, 2]) await ok(`POST /orders/${number}/cancel`);
 

@@ -61,7 +61,7 @@ const refundBody = convert(
     ...partFields,
     reference: optional(
       describe(
-        "Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`.",
+        "Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, you must also send `paidElsewhere`.",
         text,
       ),
     ),

@@ -52,6 +52,7 @@ test("an exchange after a refund for its line credits the rest of that line", as
   const { exchange } = await ok("POST /orders/0/exchange", {
     return: oneUnitOf(0),
     ...bodyWithLines({ Atlas: 1 }),
+    adjustments: [],
   });
   assert.deepEqual(exchange, { of: 0, creditMinor: 8000, differenceMinor: 2000 });
 });

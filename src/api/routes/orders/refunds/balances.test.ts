@@ -152,7 +152,7 @@ async function checkHistory(shop: Shop, seed: number): Promise<readonly string[]
     const owed = (await ok(`GET /orders/${number}`)).owedMinor ?? 0;
     const due = ((part.paid - givenBack(part)) * quantity) / part.kept;
     const { refundId, refundMinor, breakdown } = await (random() < 0.3
-      ? change("exchange", { return: units, ...bodyWithLines({ Pen: 1 }), ...amount })
+      ? change("exchange", { return: units, ...bodyWithLines({ Pen: 1 }), adjustments: [], ...amount })
       : change("return", { lines: units, ...amount }));
     part.kept -= quantity;
     if (fulfilled) part.shipped -= quantity;

@@ -17,6 +17,9 @@ interface Refund {
 
 const prices = { Cup: 1299, Box: 2777, Gift: 500 } as const;
 
+/** The last rules under which a reference alone marks a refund as paid elsewhere. Such refunds stay in the data. */
+const acceptingBareReferences = { rules: 15 };
+
 /** Opens a shop, and returns the function that places an order in it. */
 async function openShop(t: TestContext, options = {}) {
   const { ok, add, reverse } = await shopFor(t, options);
@@ -113,7 +116,7 @@ test("an erasure leaves a chargeback marked as paid in the order, its history, t
   await add("Cup", { priceMinor: 1299, quantity: 5 });
   const { number } = await ok("POST /orders", { ...bodyWithLines({ Cup: 1 }), customer: "ann" });
   await ok(`POST /orders/${number}/refunds`, { refundMinor: 100 });
-  await ok(`POST /orders/${number}/refunds`, { refundMinor: 700, reference: "dp_ann" });
+  await ok(`POST /orders/${number}/refunds`, { refundMinor: 700, paidElsewhere: true, reference: "dp_ann" });
   await ok("POST /customers/forget", { customer: "ann", force: true });
   for (const path of [
     `orders/${number}`,
@@ -127,7 +130,7 @@ test("an erasure leaves a chargeback marked as paid in the order, its history, t
 });
 
 test("a mistyped return that is reversed and refunded correctly leaves the breakdowns of a correct return", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, acceptingBareReferences);
   await forSeeds(async ({ between, pick }) => {
     const units = { Box: between(2, 4), Cup: between(1, 3), Gift: 2 };
     const adjustments = [
@@ -402,7 +405,7 @@ test("a reversed refund leaves as owed what the line's return would have refunde
 });
 
 test("a chargeback lowers the debt for a failed return only by its amount, and only until it is reversed", async (t) => {
-  const place = await openShop(t);
+  const place = await openShop(t, acceptingBareReferences);
   await forSeeds(async ({ between }) => {
     const order = await place({ Cup: 2, Box: 1 }, [shipping]);
     await order.reverse(await order.takeBack(one));
@@ -439,7 +442,7 @@ test("a failed return of two lines can be corrected to another amount under one 
 });
 
 test("a return that was paid in installments attracts no later correction", async (t) => {
-  const order = await (await openShop(t))({ Cup: 3 });
+  const order = await (await openShop(t, acceptingBareReferences))({ Cup: 3 });
   await order.reverse(await order.takeBack(one));
   for (const amount of [299, 1000]) await order.refund(amount, { reference: "transfer" });
   await order.reverse(await order.takeBack([{ line: 0, quantity: 2 }]));

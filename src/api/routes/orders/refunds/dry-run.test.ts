@@ -51,7 +51,7 @@ for (const hasPayments of [false, true])
       if (hasPayments) {
         const card = { paid: "provider", reference: `pi_${pick(i, i, i, 0)}` };
         await ok(`POST ${order}/payment`, pick<object>(card, { paid: "elsewhere" }, { paid: "unpaid" }));
-        const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }) };
+        const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }), adjustments: [] };
         if (random() < 0.5) await ok(`POST ${order}/exchange`, exchange);
       }
       for (let step = 0; step < 6; step++) {
@@ -59,7 +59,7 @@ for (const hasPayments of [false, true])
         if (random() < 0.15) await send(`POST ${order}/fulfillments`, oneOf(pick(0, 1)));
         if (random() < 0.2) submitReversal(world, Number(order.split("/").at(-1)), refundId);
         const [action, fields] = pick<[string, object]>(
-          ["refunds", { refundMinor, ...pick({}, { line: 0 }, { reference: "dp_1" }) }],
+          ["refunds", { refundMinor, ...pick({}, { line: 0 }, { paidElsewhere: true, reference: "dp_1" }) }],
           ["refunds/correct", { refundId, refundMinor }],
           ["return", { ...oneOf(pick(0, 1)), ...pick({}, { location: pick("SOUTH", "west") }) }],
           ["return", { ...oneOf(pick(0, 1)), restock: false, missingAt: pick("north", "south") }],

@@ -1,8 +1,10 @@
 /** The HTTP route that exchanges units of an order for other goods. */
 
 import { parseHash } from "../../../../lib/hash128.ts";
+import { safeDefaultsSince } from "../../../../market/versions.ts";
 import { featureApi } from "../../../http/feature-api.ts";
 import { allowOperators } from "../../../http/request/caller.ts";
+import { hasRulesVersion } from "../../../http/request/has-rules.ts";
 import { rejectRequest } from "../../../http/request/http-context.ts";
 import { route, submit } from "../../../http/route.ts";
 import { flag, integerIn, text } from "../../../http/schemas/fields.ts";
@@ -94,6 +96,7 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
       ...preconditionOf(body),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
+    hasAdjustments: body.adjustments !== undefined,
     note,
     movement,
   };
@@ -103,7 +106,7 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/exchange", {
       summary:
-        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. The reply is the new order.",
+        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. If the old order has a tax, `adjustments` is required, and may be `[]`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {
@@ -119,9 +122,16 @@ export const api = featureApi({
       handle(call) {
         const request = withAdmission(call.context, call.body.request);
         if ("status" in request) return rejectRequest(call.http, request);
+        const adjustmentsOmitted =
+          !call.body.hasAdjustments && hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
         return submit(
           call,
-          { kind: "exchange", order: call.parameter, ...request },
+          {
+            kind: "exchange",
+            order: call.parameter,
+            ...request,
+            ...(adjustmentsOmitted && { adjustmentsOmitted }),
+          },
           { note: call.body.note, movement: call.body.movement },
         );
       },

@@ -109,8 +109,8 @@ test("a marked refund of the order and a marked return leave a line's debt to th
 
 const oil = [{ line: 1, quantity: 1 }];
 
-async function shopWithWineAndOil(t: TestContext) {
-  const shop = await shopFor(t);
+async function shopWithWineAndOil(t: TestContext, options = {}) {
+  const shop = await shopFor(t, options);
   for (const [name, priceMinor] of Object.entries({ Wine: 8900, Oil: 1070 }))
     await shop.add(name, { priceMinor, quantity: 9 });
   const adjustments = [{ kind: "shipping", amountMinor: 690 }];
@@ -130,7 +130,8 @@ test("a marked refund takes from the line that it names, whose debt is at most w
 });
 
 test("only a reversed refund with a debt of its own can be settled, by default with that debt", async (t) => {
-  const { ok, refused, reverse } = await shopWithWineAndOil(t);
+  // Later rules refuse the installment, which has a reference and no `paidElsewhere`.
+  const { ok, refused, reverse } = await shopWithWineAndOil(t, { rules: 15 });
   await ok(takeBack, { lines: oil });
   await reverse(1);
   await ok(refund, { refundMinor: 1070 });

@@ -1,5 +1,6 @@
 /** Plays a history through the API, and keeps the staff's own notes of what they asked for. It computes no shares. */
 import assert from "node:assert/strict";
+import { safeDefaultsSince } from "../../../../../market/versions.ts";
 import {
   startWorld,
   type World,
@@ -168,7 +169,9 @@ export class Sale {
     if (kind === "refund") {
       if (!refundMinor) return undefined;
       const target = action.part !== "order" && this.#target(action);
-      const [refund] = await this.#change("refunds", { refundMinor, ...target, paidElsewhere, reference });
+      const mustSayHow = reference !== undefined && this.world.market.rules.version >= safeDefaultsSince;
+      const mark = { paidElsewhere: paidElsewhere ?? (mustSayHow || undefined), reference };
+      const [refund] = await this.#change("refunds", { refundMinor, ...target, ...mark });
       return this.#note(kind, refund, paidElsewhere ?? reference !== undefined, refundMinor);
     }
     if (this.order.cancelledAt) return undefined;
@@ -184,7 +187,7 @@ export class Sale {
       )
       .map((line) => ({ line, quantity: 1 }));
     if (lines.length === 0) return undefined;
-    const exchange = { return: lines, lines: [{ name: "item 1", quantity: 1 }] };
+    const exchange = { return: lines, lines: [{ name: "item 1", quantity: 1 }], adjustments: [] };
     const [refund] = await this.#change(
       kind,
       kind === "return" ? { lines, refundMinor, paidElsewhere } : exchange,
