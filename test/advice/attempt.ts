@@ -134,6 +134,7 @@ export class Attempt {
         customer: name,
       });
     }
+    if (route.endsWith("/movements")) await this.order("payment", { paid: "unpaid" });
     if (route.includes("/refunds/")) await this.order("refunds", { refundMinor: 10 });
     if (route.includes("/fulfillments/")) await this.order("fulfillments", { lines: firstLine(1) });
     if (route.includes("/sales/")) await this.addSale({ opensAt: farFuture });
@@ -176,6 +177,7 @@ function validBodies(attempt: Attempt): readonly (readonly [routes: RegExp, body
     [/refunds$/, { refundMinor: 1 }],
     [/correct/, { refundId: 1, refundMinor: 5 }],
     [/payment$/, { paid: "provider", reference: name }],
+    [/movements$/, { amountMinor: 1, method: "cash" }],
     [/outcome$/, { outcome: "failed", amountMinor: 1 }],
     [/fulfillments.cancel/, { id: 1 }],
     [/tracking/, { id: 1, tracking: "DHL 1" }],

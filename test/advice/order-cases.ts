@@ -75,6 +75,28 @@ export const orderCases: Cases = {
     await a.retry({ metadata: { a: null, e: text } });
   },
   "purchase-changed on payment": "It needs an exchange between the front-end's read and its command.",
+  "purchase-changed on movements": async (a) => {
+    await a.refused(/Read it again/, { version: 0 });
+    await a.readPurchase();
+    await a.retry();
+  },
+  "movement-refused on movements": corrected(
+    () => ({ amountMinor: 401 }),
+    /can be at most (\d+)/,
+    (_, most) => ({ amountMinor: Number(most) }),
+  ),
+  "movement-refused": async (a) => {
+    await a.order("payment", { paid: "unpaid" });
+    await a.order("movements", { amountMinor: 100, method: "cash" });
+    await a.retry({ amountMinor: Number(await a.refused(/can be at most (\d+)/)) });
+  },
+  "payment-not-applicable on movements": async (a) => {
+    const bought = a.parameter;
+    await sellInstead(a);
+    await a.refused(/Check the order's number/);
+    a.parameter = bought;
+    await a.retry();
+  },
   "purchase-changed": unblocked(
     (a) => a.order("cancel"),
     /Read it again/,

@@ -14,6 +14,7 @@ import {
 import { affectsNoItems, command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
+import { replayEntries } from "../../market/money/balance.ts";
 import {
   chargedAmount,
   currentDigest,
@@ -197,7 +198,9 @@ function conflictWithMovements(
   if (way === "unpaid" || states.flatMap(movementsOf).length === 0) return undefined;
   if (way === "elsewhere" && movedAmount([named]) !== 0)
     return { reason: "payment-not-applicable", obstacle: "has-movements" } as const;
-  const openMinor = Math.max(0, sum(states.map(uncollectedAmount)) - movedAmount(states));
+  // The payment may have come before a refund that was set off against the charge, or after one that left.
+  const uncollectedMinor = sum(states.map(uncollectedAmount)) - movedAmount(states);
+  const openMinor = Math.max(0, uncollectedMinor, replayEntries(states).debtMinor);
   const availableMinor = chargedAmount(named) - uncollectedAmount(named) + openMinor;
   const statedMinor = way === undefined ? chargedAmount(named) : amountMinor;
   return statedMinor > availableMinor

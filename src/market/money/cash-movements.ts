@@ -32,17 +32,28 @@ function paymentMovement(beforeMinor: number, afterMinor: number): CashMovement 
   return { kind: beforeMinor > 0 && amountMinor > 0 ? "installment" : "correction", amountMinor };
 }
 
-function refundMovement(after: OrderState, position: number, amountMinor: number): CashMovement {
+function refundMovement(
+  after: OrderState,
+  position: number,
+  amountMinor: number,
+  hasMethod: boolean,
+): CashMovement {
   const steps = refundSteps(after);
   const own = steps.filter((step) => step.position === position);
   const earlierId = own.find(({ kind }) => kind === "reversal")?.refundId ?? own[0]?.corrects;
   const earlier = steps.find(({ refundId }) => refundId === earlierId);
   const texts = [...own, earlier].find((step) => step?.isPaidElsewhere && step.texts)?.texts;
-  return { kind: earlier?.isPaidElsewhere ? "correction" : "refund", amountMinor, texts };
+  // With a method, a refund that was meant for the provider is being handed over now.
+  const isCorrection = hasMethod ? earlier?.isPaidElsewhere : earlier !== undefined;
+  return { kind: isCorrection ? "correction" : "refund", amountMinor, texts };
 }
 
-/** Returns the movement that the command at `position` made in this order, if it made one. */
-export function movementAt(state: OrderState, position: number): CashMovement | undefined {
+/** Returns the movement that the command at `position` made in this order, if any. `hasMethod` says if it named a method. */
+export function movementAt(
+  state: OrderState,
+  position: number,
+  hasMethod: boolean,
+): CashMovement | undefined {
   if (state.order.side !== "buy") return undefined;
   const [before] = statesBefore([state], position);
   const after = present(statesBefore([state], position + 1)[0], "the changed order");
@@ -57,7 +68,7 @@ export function movementAt(state: OrderState, position: number): CashMovement | 
   const [paidBefore, paidAfter] = [statedElsewhere(before), statedElsewhere(after)];
   if (paidBefore !== paidAfter) return paymentMovement(paidBefore, paidAfter);
   const amountMinor = (before ? paidElsewhereTotal(before) : 0) - paidElsewhereTotal(after);
-  return amountMinor === 0 ? undefined : refundMovement(after, position, amountMinor);
+  return amountMinor === 0 ? undefined : refundMovement(after, position, amountMinor, hasMethod);
 }
 
 /**

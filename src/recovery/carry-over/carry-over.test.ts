@@ -13,7 +13,12 @@ import { orderNumber, position } from "../../lib/units.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
 import { paidElsewhereTotal, refundedTotal, refundSteps } from "../../market/money/order-amounts.ts";
-import { currentDigest, referenceDigest, statedAmount } from "../../market/money/order-payment.ts";
+import {
+  currentDigest,
+  movementsOf,
+  referenceDigest,
+  statedAmount,
+} from "../../market/money/order-payment.ts";
 import { withBreakdowns } from "../../market/money/refund-breakdown.ts";
 import { isFromRestore, isIrreversible } from "../../storage/archive/reading/irreversible.ts";
 import { readChangesAfter } from "../../storage/archive/reading/newest-state.ts";
@@ -636,6 +641,40 @@ longTest("undoing refunds keeps corrected payments and settlements by hand", asy
     "0 purchase-settled undone",
     "1 payment-changed undone",
     "2 purchase-settled undone",
+  ]);
+});
+
+longTest("restores keep movements with their method, also one that replaced a failed transfer", async (t) => {
+  const [shop, moment] = await createShopWithOrders(t);
+  const purchase = { purchase: [], sharers: [], blockedPayments: [] };
+  const by = { movement: { method: "bank", reference: "RF-1" } } as const;
+  for (const order of [0, 1])
+    await shop.run(
+      setPayment(order, `pi_${order}`),
+      refund(order, 50),
+      command("record-payout", { order, purchase: [], outcome: "failed", amountMinor: 50 }),
+      { ...command("move-money", { order, amountMinor: -50, ...purchase }), by },
+    );
+  const changes = [shop.state.market.position];
+  await shop.run({ kind: "forget-customer", customer: "ann", orders: [orderNumber(1)], changes });
+  await shop.restore(moment);
+  const restored = await shop.restore(moment);
+
+  for (const number of [0, 1]) {
+    const moved = movementsOf(await readOrderState(restored, number));
+    assert.partialDeepStrictEqual(moved, [{ amountMinor: -50, insteadMinor: 50 }]);
+    assert.equal(moved.length, 1);
+  }
+  const carried = (await readChangeFeed(restored)).filter(
+    (each) => each.kind === "change-carried" && each.original.kind === "money-moved",
+  );
+  assert.deepEqual(
+    carried.map(({ movement }) => movement),
+    [by.movement, { method: "bank" }],
+  );
+  assert.deepEqual(readNotCarried(await shop.restore(moment, "movements")), [
+    "0 money-moved undone",
+    "1 money-moved undone",
   ]);
 });
 

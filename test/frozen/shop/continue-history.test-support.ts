@@ -18,7 +18,7 @@ import { itemId, type OrderNumber, orderNumber, position } from "../../../src/li
 import { revisionsOf } from "../../../src/market/changes/order-revision.ts";
 import { rowsOf } from "../../../src/market/state/market.ts";
 import { drawOrders, drawPurchase, prices } from "./draw-orders.test-support.ts";
-import { drawPayments, payLater } from "./draw-payments.test-support.ts";
+import { drawMovements, drawPayments, payLater } from "./draw-payments.test-support.ts";
 import { HistoryWriter } from "./history-writer.test-support.ts";
 
 const byName = (name: string) => ({ kind: "name", name }) as const;
@@ -476,6 +476,7 @@ export function continueHistory(earlierEntries: readonly Uint8Array[]): readonly
     failDeliveries(shop);
   }
   if (shop.rules >= 14) payLater(shop);
+  if (shop.rules >= 16) drawMovements(shop);
   runSale(shop);
   administer(shop);
   keepAfterRestore(shop);

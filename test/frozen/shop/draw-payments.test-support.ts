@@ -169,3 +169,37 @@ export function payLater(shop: HistoryWriter): void {
     }
   }
 }
+
+const moveMoney: Step = (shop, order) =>
+  shop.send({
+    kind: "move-money",
+    ...namePurchase(shop, order),
+    ...drawRevision(shop, order),
+    amountMinor: shop.pick([50, 50, 700, -50, -50, -700]),
+    ...shop.pick([{}, {}, {}, { correction: true }, { formerMethod: "unspecified" }]),
+    sharers: [],
+    blockedPayments: [],
+    by: { movement: shop.pick([{ method: "cash" }, { method: "bank", reference: `RF-${order}` }]) },
+  });
+
+/** Places orders that say how they are paid, and moves money between their refunds, payments and payouts. */
+export function drawMovements(shop: HistoryWriter): void {
+  for (let i = 0; i < 16; i++) {
+    shop.send({
+      kind: "place",
+      side: "buy",
+      shape: "single",
+      lines: [named("Oil", 4)],
+      customer: shop.pick(["Ann", "Bob"]),
+      ...shop.pick([
+        { unpaid: true },
+        { unpaid: true },
+        { paidElsewhere: true },
+        { reference: `moved-${i}` },
+      ]),
+    });
+    const order = present(shop.orders.at(-1), "an order");
+    for (let step = 0; step < 8; step++)
+      shop.pick([moveMoney, moveMoney, moveMoney, refund, refund, recordPayout, setPayment])(shop, order);
+  }
+}

@@ -108,6 +108,51 @@ test("a statement about the payment cannot count a movement's money again", asyn
   await ok("POST /orders/0/payment", { ...card, reference: "pi_2" });
 });
 
+test("a card's payment is accepted after the buyer has handed back a refund in cash", async (t) => {
+  const { ok, buy, move, report, purchase } = await openShop(t);
+  await buy({ reference: "pi_1" });
+  await ok("POST /orders/0/refunds", { refundMinor: 500 });
+  await report({ outcome: "settled", amountMinor: 0 });
+  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 0 });
+  await report({ outcome: "shortfall", amountMinor: 500 });
+  await move(500);
+  const lines = [{ name: "Plate", quantity: 2 }];
+  await ok("POST /orders/0/exchange", { return: onePlate.lines, lines, paid: "unpaid" });
+  await ok("POST /orders/1/payment", { paid: "provider", reference: "pi_2" });
+  assert.equal((await purchase()).providerBalanceMinor, 11_500);
+});
+
+test("a card refund that is corrected to cash is a refund in the cash book, and its withdrawal a correction", async (t) => {
+  const { ok, buy, cashBook } = await openShop(t);
+  await buy({ reference: "pi_1" });
+  await ok("POST /orders/0/refunds", { refundMinor: 500 });
+  await ok("POST /orders/0/refunds/correct", { refundId: 1, ...inCash });
+  await ok("POST /orders/0/refunds/correct", { refundId: 2, refundMinor: 0, movement: inCash.movement });
+  assert.deepEqual(await cashBook(), ["refund -500 cash", "correction 500 cash"]);
+});
+
+test("under the previous release's rules, a request with a movement or with `paid` is refused whole", async (t) => {
+  const { send, ok, buy } = await openShop(t, { rules: 15 });
+  await buy();
+  const plate = { name: "Plate", quantity: 1 };
+  for (const [path, body] of [
+    ["/0/movements", { amountMinor: 1, method: "cash" }],
+    ["/0/refunds", { refundMinor: 1, ...inCash }],
+    ["/0/refunds?dryRun=true", { refundMinor: 1, ...inCash }],
+    ["/0/exchange", { return: onePlate.lines, lines: [plate], paid: "unpaid" }],
+    ["", { ...plate, paid: "elsewhere" }],
+  ] as const)
+    assert.match(
+      (await send(`POST /orders${path}`, body)).error.message,
+      /does not support this request yet/,
+      path,
+    );
+  assert.deepEqual(
+    (await ok("GET /orders")).map(({ revision }: { revision?: number }) => revision),
+    [undefined],
+  );
+});
+
 test("no money moves while the balance is unknown, unless the purchase was settled by hand", async (t) => {
   const { ok, buy, move, obstacleTo, purchase } = await openShop(t);
   await buy();

@@ -65,7 +65,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   assert.deepEqual(await exported(), [
     "2026-12-30,refund,0,'=ada,-5,USD,'+dp_1,,,",
     "2026-12-30,correction,0,'=ada,5,USD,'+dp_1,,,",
-    "2026-12-30,refund,0,'=ada,-1,USD,,,,",
+    "2026-12-30,correction,0,'=ada,-1,USD,,,,",
     "2026-12-30,refund,0,'=ada,-7,USD,dp_2,,,",
     "2026-12-30,correction,0,'=ada,7,USD,dp_2,,,",
   ]);

@@ -101,7 +101,7 @@ async function readRows(
       { ...common, kind: "settlement", settled: balanceBeforeSettlement(states, position), ...attribution },
     ];
   }
-  const movement = movementAt(state, position);
+  const movement = movementAt(state, position, actor?.method !== undefined);
   if (movement === undefined) return [];
   const { kind, amountMinor, texts, formerMethod } = movement;
   const { method = "unspecified", reference = refundReference(texts) } = describedMovement(actor) ?? {};

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, test } from "node:test";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { logIndex, term } from "../../../lib/units.ts";
-import { connectorsSince } from "../../../market/versions.ts";
+import { safeDefaultsSince } from "../../../market/versions.ts";
 import { findAllOrders } from "../../store/all-pages.test-support.ts";
 import { copyWholeSnapshot } from "../../store/copying.test-support.ts";
 import { openMemoryStore } from "../../store/memory-store.ts";
@@ -32,7 +32,7 @@ const change = (kind: string, order: number, fields = {}) => ({
 const sales = [
   {
     kind: "found",
-    rules: connectorsSince,
+    rules: safeDefaultsSince,
     definition: { ...goods, items: [{ name: "Rope", priceMinor: 5, quantity: 9 }] },
   },
   ...[buy("typo"), buy("pi_1", "bob"), buy("pi_1"), buy("a"), buy("b"), buy("c")],
@@ -50,6 +50,8 @@ const later = [
   change("cancel", 4),
   change("cancel", 5),
   change("settle-by-hand", 5),
+  { ...order(id, "buy", named("Rope", 1)), unpaid: true },
+  { ...order(id, "buy", named("Rope", 1)), paidElsewhere: true },
 ];
 
 const expected: readonly (readonly [Omit<OrderFilter, "limit">, readonly number[]])[] = [
@@ -58,7 +60,7 @@ const expected: readonly (readonly [Omit<OrderFilter, "limit">, readonly number[
   [{ reference: "pi_1" }, [6, 2, 0]],
   [{ reference: "typo", isPayment: true }, []],
   [{ search: { text: "pi_1", items: new Set() } }, [6, 2, 0]],
-  [{ unsettled: true }, [6, 4, 3, 2, 0]],
+  [{ unsettled: true }, [7, 6, 4, 3, 2, 0]],
 ];
 
 async function fill(store: Store): Promise<Store> {
