@@ -136,7 +136,7 @@ class Purchase {
 
 test("a movement never makes the program pay, or pays what it may pay, and every known debt can move", async (t) => {
   const shop = await shopFor(t);
-  await shop.add("Vase", { quantity: 100_000, priceMinor });
+  await shop.add("Vase", { quantity: 5_000, priceMinor });
   const seen = new Set<string>();
   let tillMinor = 0;
   const steps = fc.array(step, { minLength: 8, maxLength: 20, size: "max" });
