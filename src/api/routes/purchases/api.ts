@@ -225,10 +225,16 @@ export const api = featureApi({
     },
     "money-moved": {
       moved: describe(
-        "Money that came in or, if negative, went out without the payment provider. With `formerMethod`, only its method was corrected.",
+        "Money that came in or, if negative, went out without the payment provider.",
         reply(
           { number: integer, amountMinor: integer },
-          { correction: boolean, formerMethod: stringEnum(...bookedMethods) },
+          {
+            correction: describe("True if this takes back money that was entered by mistake.", boolean),
+            formerMethod: describe(
+              "If present, no money moved. The amount had been booked under this method by mistake.",
+              stringEnum(...bookedMethods),
+            ),
+          },
         ),
       ),
     },
