@@ -202,6 +202,7 @@ export function toStripeSession(session: Session, expands = false): object {
     payment_intent: expands ? intent : (intent?.id ?? null),
     amount_subtotal: subtotal,
     amount_total: sessionTotalMinor(session),
+    automatic_tax: { enabled: false },
     total_details: { amount_discount: discount, amount_shipping: shipping, amount_tax: 0 },
     customer_details: isComplete(session) ? { email: `${id}@example.com` } : null,
     collected_information: { shipping_details: recipient },

@@ -16,6 +16,8 @@ const sessionSeconds = 31 * 60;
 
 const shippingMinor = 490;
 const freeShippingThresholdMinor = 20_000;
+/** The VAT that the prices and the postage include. */
+export const vatPercent = 19;
 
 /**
  * Creates a Checkout session, and returns its URL. Returns `undefined` if the amount is below Stripe's minimum charge,

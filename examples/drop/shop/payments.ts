@@ -5,6 +5,7 @@
  */
 import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
 import type Stripe from "stripe";
+import { vatPercent } from "./checkout.ts";
 import { expireSessions, forgetSession } from "./open-sessions.ts";
 import { payOut } from "./payouts.ts";
 import { exchangePaymentNotes, hasOrHadReference, paymentState } from "./purchase.ts";
@@ -117,11 +118,16 @@ function paymentOf(session: Session, reference: string): Required<Payment> {
   const shipping = session.total_details?.amount_shipping ?? 0;
   const discount = session.total_details?.amount_discount ?? 0;
   const addedTax = grandTotalMinor - (totalMinor + shipping - discount);
+  // If Stripe Tax has computed the tax, its figure counts.
+  const vat = Math.round((grandTotalMinor * vatPercent) / (100 + vatPercent));
+  const includedTax = session.automatic_tax.enabled
+    ? (session.total_details?.amount_tax ?? 0) - addedTax
+    : vat;
   const adjustments: Adjustment[] = [
     { kind: "shipping", amountMinor: shipping },
     { kind: "discount", amountMinor: -discount },
     { kind: "tax", amountMinor: addedTax },
-    { kind: "tax", amountMinor: (session.total_details?.amount_tax ?? 0) - addedTax, included: true },
+    { kind: "tax", amountMinor: includedTax, label: "VAT", included: true, of: "order" },
   ];
   return {
     reference,
@@ -175,6 +181,7 @@ async function orderOrRefund(
     return "refund-failed";
   }
   const key = `refund-${reference}-0-${grandTotalMinor}`;
+  // If this throws, for example because the adjustments do not add up, nothing is refunded, and Stripe calls again.
   const settled = await market.settlePayment(hold, paid);
   if (settled.outcome === "ordered") return settled.order.status === "cancelled" ? "cancelled" : "ordered";
   return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, key, settled.cause);

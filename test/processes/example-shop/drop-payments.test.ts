@@ -129,6 +129,7 @@ test("the example shop turns every payment into one order or one refund", async 
         adjustments: [
           { kind: "shipping", amountMinor: 490 },
           { kind: "discount", amountMinor: -1_490 },
+          { kind: "tax", amountMinor: 2_219, included: true, of: "order" },
         ],
         grandTotalMinor: 13_900,
         metadata: { address: "Ada, 1 High St, DE" },

@@ -181,6 +181,7 @@ test("refunds are paid out once", async (t) => {
     const cheaper = await operator.exchange(order.number, {
       return: lines,
       lines: [{ name: "FishCo", quantity: 1 }],
+      adjustments: [],
       paidElsewhere: true,
     });
     assert.equal(cheaper.kind, "placed");

@@ -148,7 +148,11 @@ export async function startDropShop(t: TestContext) {
   const exchange = async (number: number, priceMinor: number) => {
     const name = `Instead of ${number}`;
     await operator.addItem({ name, priceMinor, quantity: 1 });
-    const result = await operator.exchange(number, { return: lines, lines: [{ name, quantity: 1 }] });
+    const result = await operator.exchange(number, {
+      return: lines,
+      lines: [{ name, quantity: 1 }],
+      adjustments: [],
+    });
     assert.ok(result.kind === "placed", JSON.stringify(result));
     return result.order.number;
   };
