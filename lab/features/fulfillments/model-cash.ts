@@ -29,6 +29,9 @@ function sumAdjustments({ adjustments = [] }: Basket, counts: (adjustment: Adjus
 export const basketGrandTotal = (basket: Basket): number =>
   sum(basket.lines.map(lineListPrice)) + sumAdjustments(basket, () => true);
 
+const receiptTaxes = ({ adjustments = [] }: Basket): readonly Adjustment[] =>
+  adjustments.filter(({ kind }) => kind === "tax");
+
 /** The payment, in the form of a refund's breakdown. */
 export function receiptOf(basket: Basket): Breakdown {
   const total = (name: Adjustment["kind"]): number => sumAdjustments(basket, ({ kind }) => kind === name);
@@ -37,19 +40,21 @@ export function receiptOf(basket: Basket): Breakdown {
     discountMinor: total("discount"),
     shippingMinor: total("shipping"),
     feeMinor: total("fee"),
-    taxes: basket.adjustments?.filter(({ kind }) => kind === "tax") ?? [],
+    taxes: receiptTaxes(basket),
   };
 }
 
-/** How much of an adjustment belongs to a line. One for all goods is the same percentage of each line. */
+/** A line's index, or a charge. */
+type Part = number | "shipping" | "fee";
+
+/** How much of an added adjustment belongs to a line. One for all goods is the same percentage of each line. */
 function amountOnLine(basket: Basket, line: number, adjustment: Adjustment): number {
-  const { kind, of, included, amountMinor } = adjustment;
+  const { kind, of, amountMinor } = adjustment;
   if (kind === "shipping" || kind === "fee" || of) return 0;
   if (adjustment.line !== undefined) return adjustment.line === line ? amountMinor : 0;
-  const values = basket.lines.map((each, i) =>
-    included
-      ? paidForLine(basket, i)
-      : lineListPrice(each) + sumAdjustments(basket, (own) => own.kind === "discount" && own.line === i),
+  const values = basket.lines.map(
+    (each, i) =>
+      lineListPrice(each) + sumAdjustments(basket, (own) => own.kind === "discount" && own.line === i),
   );
   return (amountMinor * present(values[line], "a line")) / sum(values);
 }
@@ -66,8 +71,29 @@ function paidForLine(basket: Basket, line: number): number {
 export const paidPerUnit = (basket: Basket, line: number): number =>
   paidForLine(basket, line) / present(basket.lines[line], "a line").quantity;
 
-/** The fraction of a line's payment that is the tax `name`. */
-export function taxRate(basket: Basket, line: number, name: string): number {
-  const taxes = basket.adjustments?.filter((each) => each.kind === "tax" && nameOfTax(each) === name) ?? [];
-  return sum(taxes.map((tax) => amountOnLine(basket, line, tax))) / paidForLine(basket, line);
+const paidFor = (basket: Basket, part: Part): number =>
+  typeof part === "number"
+    ? paidForLine(basket, part)
+    : sumAdjustments(basket, ({ kind, of }) => kind === part || of === part);
+
+/** An included tax that names no part is in every price without a tax of its own, or else in the goods. */
+function pricesWithUnnamedTax(basket: Basket): readonly Part[] {
+  const lines = [...basket.lines.keys()];
+  const untaxed = [...lines, "shipping" as const, "fee" as const].filter(
+    (part) =>
+      paidFor(basket, part) > 0 &&
+      !basket.adjustments?.some(({ kind, line, of }) => kind === "tax" && (line ?? of) === part),
+  );
+  return untaxed.length > 0 ? untaxed : lines;
+}
+
+/** The fraction of a part's payment that is the tax `name`, which is not the tax on postage. */
+export function taxRate(basket: Basket, part: Part, name: string): number {
+  const rateOf = (tax: Adjustment): number => {
+    if (!tax.included || tax.line !== undefined)
+      return typeof part === "number" ? amountOnLine(basket, part, tax) / paidForLine(basket, part) : 0;
+    const prices = pricesWithUnnamedTax(basket);
+    return prices.includes(part) ? tax.amountMinor / sum(prices.map((each) => paidFor(basket, each))) : 0;
+  };
+  return sum(receiptTaxes(basket).map((tax) => (nameOfTax(tax) === name ? rateOf(tax) : 0)));
 }

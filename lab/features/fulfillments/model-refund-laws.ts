@@ -96,7 +96,7 @@ function checkEachIsListedOnce({ till }: Order, shown: ReplyData): void {
   }
 }
 
-/** A new refund takes from other parts only when its own is used up. It gives back taxes at the rates of its lines. */
+/** A new refund takes from other parts only when its own is used up. It gives back taxes at the rates of its parts. */
 function checkTakenFromItsPart(order: Order, shown: ReplyData, refund: Refund): void {
   const { basket } = order;
   const what = `refund ${refund.id} of order ${shown.number}`;
@@ -111,7 +111,10 @@ function checkTakenFromItsPart(order: Order, shown: ReplyData, refund: Refund): 
   for (const name of receiptOf(basket)
     .taxes.filter(({ label }) => label !== postageTaxLabel)
     .map(nameOfTax)) {
-    const due = lines.map((each) => taken.goods * taxRate(basket, each, name));
+    const ofCharges = sum(
+      (["shipping", "fee"] as const).map((part) => taken[part] * taxRate(basket, part, name)),
+    );
+    const due = lines.map((each) => taken.goods * taxRate(basket, each, name) + ofCharges);
     assertBetween(
       `the tax ${name} of ${what}`,
       amountOfTax(name, breakdown.taxes),

@@ -20,7 +20,7 @@ import { hasLinkedItems } from "../items/locations/simulation.ts";
 import { hasSaleDates } from "../items/simulation.ts";
 import { sellsScarceGoods } from "../waiting-room/simulation.ts";
 import { operatorToken, withOperatorToken } from "../waiting-room/storefront.ts";
-import { Bookkeeper } from "./bookkeeper.ts";
+import { Bookkeeper, type CashBookRow } from "./bookkeeper.ts";
 import { drawParcelTable, drawRound } from "./draw-actions.ts";
 import { type Action, type ReplyData, shopItemNames, shopItems } from "./model-actions.ts";
 import { checkFeed, type FeedChange } from "./model-feed.ts";
@@ -58,6 +58,7 @@ const freedSituation = "a correction freed money";
 const reallocatedSituation = "a refund was allocated anew";
 const paidElsewhereSituation = "a refund was paid elsewhere";
 const bookkeepingSituation = "a payment or an outcome was recorded";
+const movedSituation = "money was moved outside the provider";
 const importRepeatedSituation = "a parcel was imported again";
 
 /**
@@ -96,6 +97,7 @@ export const simulation: Simulation = {
     paidElsewhereSituation,
     importRepeatedSituation,
     bookkeepingSituation,
+    movedSituation,
   ],
   items: (seed) => (hasMailOrderShop(seed) ? items : []),
   locations: (seed) => (hasMailOrderShop(seed) ? [{ name: "annex", sells: true }] : []),
@@ -151,7 +153,10 @@ class MailOrderParticipant implements Participant {
       this.#checkStockLevels(),
       this.#bookkeeper.checkEverything(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
-        shop.checkOrderList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
+        shop.checkOrderList(
+          state,
+          await this.#readPages(`/orders?fulfillment=${state}&limit=1000`, "before"),
+        ),
       ),
       ...[...shop.orders.keys()].map(async (number) =>
         shop.checkOrder(await this.#readData(`/orders/${number}`)),
@@ -159,6 +164,10 @@ class MailOrderParticipant implements Participant {
     ]);
     shop.checkReport((await this.#readData<{ total: ReportTotal }>(report)).total);
     checkFeed(shop.orders, await this.#readFeed());
+    if (this.#bookkeeper.hasMovedMoney)
+      this.#bookkeeper.checkCashBook(
+        await this.#readPages<CashBookRow>("/reports/cash-book?limit=1000", "after"),
+      );
   }
 
   async #runRounds(): Promise<void> {
@@ -195,6 +204,7 @@ class MailOrderParticipant implements Participant {
     for (const [order, revision] of await this.#bookkeeper.readRevisions(number))
       this.#shopModel.revisions.set(order, revision);
     reached(bookkeepingSituation);
+    if (this.#bookkeeper.hasMovedMoney) reached(movedSituation);
   }
 
   async #sendAction(
@@ -261,12 +271,12 @@ class MailOrderParticipant implements Participant {
   }
 
   /**
-   * Reads all pages of an order list. It follows `next`, because a page may have fewer orders than `limit` without
+   * Reads all pages of a list. It follows `next`, because a page may have fewer rows than `limit` without
    * being the last.
    */
-  async #readOrders<Order>(url: string, before = ""): Promise<readonly Order[]> {
-    const { data, next } = await this.#getJson<readonly Order[]>(url + before);
-    return next ? [...data, ...(await this.#readOrders<Order>(url, `&before=${next}`))] : data;
+  async #readPages<Row>(url: string, cursor: "before" | "after", start = ""): Promise<readonly Row[]> {
+    const { data, next } = await this.#getJson<readonly Row[]>(url + start);
+    return next ? [...data, ...(await this.#readPages<Row>(url, cursor, `&${cursor}=${next}`))] : data;
   }
 
   async #readFeed(after = "0"): Promise<readonly FeedChange[]> {
