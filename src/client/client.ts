@@ -377,7 +377,19 @@ export class BazaarClient {
     payment: O.PaymentChange,
     key = this.#api.newKey(),
   ): Promise<O.OrderChangeResult> {
-    return await this.#api.change("POST", `/orders/${number}/payment`, payment, key, reply.changedOrder);
+    return await this.#api.changeOrDryRun(`/orders/${number}/payment`, payment, key, reply.changedOrder);
+  }
+
+  /**
+   * Record money that came in or went out beside the payment provider, such as a deposit in cash. Move the money only
+   * after the market has accepted it. See `POST /orders/{number}/movements`.
+   */
+  async recordMovement(
+    number: number,
+    movement: O.MovementWish,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.changeOrDryRun(`/orders/${number}/movements`, movement, key, reply.changedOrder);
   }
 
   /**

@@ -87,7 +87,11 @@ export interface PayoutOptions {
 }
 
 export type PayoutOutcome = Api["PayoutOutcome"];
-export type PaymentChange = Api["PaymentChange"];
+export type PaymentChange = Api["PaymentChange"] & DryRun;
+
+/** Money outside the payment provider. Its amount is positive if the shop gets it. */
+export type MovementWish = Api["NewMovement"] & DryRun;
+
 export type SettlementByHand = Api["SettlementByHand"];
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */

@@ -26,7 +26,7 @@ interface Market {
  */
 const firstRetryMs = 1_000;
 
-/** The order whose money a change concerns. A changed payment is followed by a refund of 0, so it needs no case. */
+/** The order whose money a change concerns. A refund of 0 follows each changed payment and movement, so they need no case. */
 function orderToCompare(change: Change): number | undefined {
   switch (change.kind) {
     case "order-placed":

@@ -328,7 +328,10 @@ export interface DryRun {
   readonly dryRun?: boolean;
 }
 
-export type Cancellation = Pick<ReturnWish, "note" | "restock" | "paidElsewhere" | "ifRevision" | "dryRun">;
+export type Cancellation = Pick<
+  ReturnWish,
+  "note" | "restock" | "paidElsewhere" | "movement" | "ifRevision" | "dryRun"
+>;
 
 /** The result of cancelling an order: the cancelled `order`, or a refusal. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
