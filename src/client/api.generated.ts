@@ -1446,7 +1446,7 @@ export interface components {
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description The customer of the purchase's first order. Only lists of purchases have this field. */
+            /** @description The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field. */
             readonly customer?: string;
             /**
              * Format: date-time
@@ -1454,7 +1454,7 @@ export interface components {
              */
             readonly placedAt?: string;
             /**
-             * @description Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.
+             * @description Who makes card refunds, if the setting `card-refunds` states it.
              * @enum {string}
              */
             readonly cardRefunds?: "program" | "staff";
@@ -1488,6 +1488,8 @@ export interface components {
             readonly payableMinor?: number;
             /** @description The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
+            /** @description What the provider had refunded in all when your payout program or staff last recorded the outcome `settled`. What is still due is `balance.providerRefundsMinor` less this amount. The field is absent if it is 0, or has become doubtful, for example because a transfer has failed since. */
+            readonly providerRefundedMinor?: number;
             /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
                 /** Format: date-time */

@@ -62,9 +62,9 @@ export type PurchaseResult =
 export interface PurchaseFilter {
   readonly customer?: string;
   readonly order?: number;
-  /** Also list refunds that no outcome confirms yet. */
+  /** Has no effect: refunds that no outcome confirms are always listed. */
   readonly unconfirmed?: boolean;
-  /** Also list purchases of which something is unpaid, or may be. They may have no `need`. */
+  /** Has no effect: purchases that are or may be unpaid are always listed. */
   readonly unpaid?: boolean;
   /** The `next` of the previous page. */
   readonly before?: number | string;

@@ -952,6 +952,7 @@ export const optionalOfPurchase = {
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
   confirmedMinor: f.integer,
+  providerRefundedMinor: f.integer,
   settledByHand: f.nested(parsePurchase_settledByHand),
   payout: f.nested(parsePurchase_payout),
   need: f.nested(parsePurchase_need),
@@ -1311,6 +1312,21 @@ export function parseMoneyMoved(value: unknown) {
   return {
     kind: f.word<"money-moved">(from, "kind"),
     moved: f.nested(parseMoneyMoved_moved)(from, "moved"),
+  };
+}
+
+export function parsePayoutRecorded_settled(value: unknown) {
+  const from = f.fields(value, "PayoutRecorded.settled");
+  return {
+    number: f.integer(from, "number"),
+  };
+}
+
+export function parsePayoutRecorded(value: unknown) {
+  const from = f.fields(value, "PayoutRecorded");
+  return {
+    kind: f.word<"payout-recorded">(from, "kind"),
+    settled: f.nested(parsePayoutRecorded_settled)(from, "settled"),
   };
 }
 
@@ -1767,6 +1783,7 @@ export const changeParsers = {
   "units-rebooked": parseUnitsRebooked,
   "payment-changed": parsePaymentChanged,
   "money-moved": parseMoneyMoved,
+  "payout-recorded": parsePayoutRecorded,
   "purchase-settled": parsePurchaseSettled,
   "hold-made": parseHoldMade,
   "hold-changed": parseHoldChanged,

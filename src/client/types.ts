@@ -790,7 +790,7 @@ export type OrderEvent =
         Pick<Api["NewMovement"], "amountMinor" | "correction" | "formerMethod">
       >;
     }
-  | { readonly kind: "purchase-settled"; readonly settled: { readonly number: number } }
+  | { readonly kind: "purchase-settled" | "payout-recorded"; readonly settled: { readonly number: number } }
   | {
       readonly kind: "tracking-changed";
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;

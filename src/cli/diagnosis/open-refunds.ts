@@ -15,7 +15,7 @@ export async function findOpenRefunds(
   data: string,
   filter: Readonly<Record<string, string>>,
 ): Promise<readonly OpenRefund[]> {
-  const query = new URLSearchParams({ ...filter, unconfirmed: "true", unpaid: "true" });
+  const query = new URLSearchParams(filter);
   const found: OpenRefund[] = [];
   for (;;) {
     const response = await requestAsOperator(data, `purchases?${query}`);

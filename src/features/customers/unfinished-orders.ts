@@ -6,7 +6,7 @@ import { type CodecValue, flag, list, record, varint } from "../../lib/codec.ts"
 import type { OrderNumber } from "../../lib/units.ts";
 import { hasPersonalTexts } from "../../market/changes/erased-rows.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
-import { balanceOf } from "../../market/money/balance.ts";
+import { balanceOf, providerRefundedAmount } from "../../market/money/balance.ts";
 import { payableAmount } from "../../market/money/payable.ts";
 import { gatherPurchase, isUnsettled, owedAmount, type PurchaseOrders } from "../../market/money/purchase.ts";
 import { refusal } from "../../market/state/reply.ts";
@@ -36,7 +36,7 @@ function hasUnpaidRefund(purchase: PurchaseOrders): boolean {
   // No program confirms a refund of a shared payment, so the answer does not depend on the sharers.
   const { owedBy, providerRefundsMinor } = balanceOf(purchase, false);
   if (owedBy === "shop") return true;
-  if (providerRefundsMinor !== undefined) return providerRefundsMinor > 0;
+  if (providerRefundsMinor !== undefined) return providerRefundsMinor > (providerRefundedAmount(states) ?? 0);
   // The balance is also unknown if nobody said how an order was paid, although nothing was refunded.
   return (
     owedBy === "unknown" &&

@@ -137,14 +137,14 @@ export const paymentErased = change({
   shownAs: () => [],
 });
 
-/** The feed omits outcomes, so that a payout program does not wake itself. */
+/** The feed omits outcomes, so that a payout program does not wake itself. An order's history shows `settled`. */
 export const payoutRecorded = change({
   kind: "payout-recorded",
   code: 74,
   fields: eventFields.payout,
   personal: "texts",
   movements: () => [],
-  show: ({ order }) => ({ number: order }),
+  show: ({ order }) => renderEvent("settled", order, {}),
   shownAs: () => [],
 });
 

@@ -3,6 +3,7 @@
  * show this answer, and compute none of their own. docs/reference/refunds.md has examples.
  */
 import type { OrderNumber } from "../../lib/units.ts";
+import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
 import {
@@ -138,6 +139,31 @@ function recordedBalance({ states, blockedPayments = [] }: PurchaseOrders): Bala
   if (hasUnstatedPayment(states)) return refundsMinor > 0 && debtMinor >= 0 ? unconfirmed : unknown;
   if (refundedEarlier.length === 0 && !mayProviderHaveRefunded(states)) return balanceWith(debtMinor);
   return debtMinor === 0 ? unconfirmed : { ...balanceWith(debtMinor), providerRefundsMinor: refundsMinor };
+}
+
+/**
+ * What the provider had refunded when a program or staff last said that nothing was open. It is undefined if that is in
+ * doubt now: a transfer has failed, a refund has turned out to be paid elsewhere, or a payment's id was replaced.
+ */
+export function providerRefundedAmount(states: States): number | undefined {
+  const outcomes = states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
+  const position = Math.max(0, ...outcomes.map((each) => (each.outcome === "settled" ? each.position : 0)));
+  if (position === 0) return 0;
+  const [compared, named] = [statesBefore(states, position), digestsOf(states)];
+  const hasFailed = outcomes.some(
+    (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
+  );
+  const isPaidOtherwise = states
+    .flatMap((state) => eventsOfKind(state, "refund-corrected"))
+    .some(
+      (each) =>
+        each.position > position && each.withdrawn?.paidElsewhere === false && each.replacement.paidElsewhere,
+    );
+  if (hasFailed || isPaidOtherwise || digestsOf(compared).some((digest) => !named.includes(digest)))
+    return undefined;
+  // A program sets a late refund off against a new charge, which the replay then shows as a debt.
+  const { refundsMinor, debtMinor } = replayEntries(compared);
+  return Math.max(0, refundsMinor - Math.max(0, debtMinor));
 }
 
 /** The debt that a payout program found, if it could tell. */

@@ -131,6 +131,8 @@ type OrdersQuery = ValueOf<typeof originalOrdersQuery> & {
   readonly isPayment?: true;
   /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;
+  /** See `OrderFilter`. It needs rules version 16. */
+  readonly orShared?: true;
 };
 
 /**
@@ -161,6 +163,7 @@ const orderListEncodings = [
     time: optional(8, timeAndStatusFilter),
     isPayment: optional(16, constant(true)),
     unsettled: optional(32, constant(true)),
+    orShared: optional(64, constant(true)),
     withinMs,
     ...orderFilterFields,
   }),

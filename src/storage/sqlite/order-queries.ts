@@ -16,6 +16,7 @@ import { type DescendingList, intersectDescending } from "./indexes/intersect-de
 import { orderFinder } from "./indexes/order-finder.ts";
 import { paymentFinder, uniteDescending } from "./indexes/payment-index.ts";
 import { refundFinder } from "./indexes/refund-finder.ts";
+import { sharedPaymentFinder } from "./indexes/shared-payments.ts";
 import { searchFinder } from "./search/search-finder.ts";
 import { joinOrderDetailsSql, type OrderStateColumns, orderStateFromColumns } from "./tables/columns.ts";
 import { orderChangesSelector } from "./tables/order-changes.ts";
@@ -97,6 +98,10 @@ export function prepareOrderQueries(
     return order && decodeOrder(order);
   };
 
+  const ofReference = (reference: string, after: number, before: number): Iterable<number> =>
+    uniteDescending(finder.ofReference(reference, after, before), ofLaterReference(reference, after, before));
+  const shared = sharedPaymentFinder(database, byNumber, ofReference);
+
   /** For each indexed condition of the filter, a descending list of the order numbers that may match it. */
   const conditionLists = ({
     item,
@@ -107,18 +112,13 @@ export function prepareOrderQueries(
     fulfillment,
     owed,
     unsettled,
+    orShared,
     isPayment,
     asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): DescendingList[] => {
     const found: DescendingList[] = [];
-    if (reference !== undefined)
-      found.push((before) =>
-        uniteDescending(
-          finder.ofReference(reference, after, before),
-          ofLaterReference(reference, after, before),
-        ),
-      );
+    if (reference !== undefined) found.push((before) => ofReference(reference, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
     // Use the search index only if the filter has no customer or reference. Those match so few orders that checking
     // each one is cheaper than scanning the index.
@@ -127,7 +127,10 @@ export function prepareOrderQueries(
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
       if (owed) found.push((before) => withReversal(after, before));
       if (isPayment) found.push((before) => withReference(after, before));
-      if (unsettled) found.push((before) => withMoneyChange(after, before));
+      if (unsettled)
+        found.push((before) =>
+          uniteDescending(withMoneyChange(after, before), orShared ? shared.between(after, before) : []),
+        );
     }
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
     if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
@@ -174,11 +177,14 @@ export function prepareOrderQueries(
     byFilter: database.transaction((filter) => {
       const page = new OrdersPageBuilder(filter);
       const untilMs = now() + pageTimeLimitMs;
+      while (filter.orShared && !shared.scanStep())
+        if (now() >= untilMs) return page.partial(filter.before ?? Number.MAX_SAFE_INTEGER);
       let steps = 0;
       for (const { number, state } of candidates(filter)) {
         const isLate = ++steps % stepsPerTimeCheck === 0 && now() >= untilMs;
         if (page.isFull || isLate) return page.partial(number + 1);
-        if (state !== undefined && matchesFilter(state.order, filter)) page.add(state.order, state);
+        if (state !== undefined && matchesFilter(state.order, filter))
+          page.add(state.order, state, filter.orShared && shared.has(number));
       }
       return page.complete();
     }),

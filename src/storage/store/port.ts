@@ -119,6 +119,8 @@ export interface OrderFilter {
   readonly isPayment?: true;
   /** Selects the orders for which `isUnsettled` holds. */
   readonly unsettled?: true;
+  /** With `unsettled`: also selects the first order of each purchase that shares a payment, and possibly other orders. */
+  readonly orShared?: true;
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;

@@ -43,15 +43,21 @@ export function renderChangePage(renderer: Renderer, { rows, next, stockDependsO
 
 /**
  * Yields the changes in these rows as JSON, rendering each one lazily. Throws `DecodeError` if a row cannot be decoded.
+ * `isShownAsRecorded` selects changes that the feed omits or replaces.
  */
-export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<RenderedChange, void> {
+export function* renderChanges(
+  renderer: Renderer,
+  rows: Uint8Array,
+  isShownAsRecorded?: (change: JournalChange) => boolean,
+): Generator<RenderedChange, void> {
   const reader = new ByteReader(rows);
   for (let left = reader.varint(); left > 0; left--) {
     const row = readChangeRow(reader);
     const actor = findActor(row);
     for (const change of row.changes) {
       if (change.kind === "acted") continue;
-      const shown = (schema.kindOfChange(change).shownAs?.(change) ?? [change]) as readonly JournalChange[];
+      const inFeed = isShownAsRecorded?.(change) ? undefined : schema.kindOfChange(change).shownAs?.(change);
+      const shown = (inFeed ?? [change]) as readonly JournalChange[];
       for (const [part, each] of shown.entries()) yield renderChange(renderer, row, actor, each, part);
     }
   }

@@ -61,6 +61,9 @@ function belongsTo(order: OrderNumber, { change, row }: RenderedChange): boolean
   return historyKinds.has(change.kind) && !isOthers && !isPrompt;
 }
 
+const isSettledOutcome = (change: RenderedChange["change"]): boolean =>
+  change.kind === "payout-recorded" && change.outcome === "settled";
+
 /**
  * Renders one order's changes as JSON, from a page of the change feed. Returns undefined if the rows cannot be decoded,
  * which the caller treats like a timeout.
@@ -71,6 +74,8 @@ function renderHistoryPage(
   rows: Uint8Array,
 ): readonly string[] | undefined {
   return tryDecode(() =>
-    [...renderChanges(renderer, rows)].flatMap((each) => (belongsTo(order, each) ? each.json : [])),
+    [...renderChanges(renderer, rows, isSettledOutcome)].flatMap((each) =>
+      belongsTo(order, each) ? each.json : [],
+    ),
   );
 }

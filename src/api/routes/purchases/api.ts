@@ -238,6 +238,12 @@ export const api = featureApi({
         ),
       ),
     },
+    "payout-recorded": {
+      settled: describe(
+        "The order for which your payout program or staff recorded that the provider has made all refunds. Only the order's history has this kind of change.",
+        reply({ number: integer }),
+      ),
+    },
     "purchase-settled": {
       settled: describe(
         "The order for which staff recorded that nobody owes anything any more.",

@@ -82,11 +82,11 @@ function summarize({ balance, payments = [], need }: Purchase): string {
 const answers: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "a refund is set off against what is unpaid": {
     "unpaid, cancel": "nobody",
-    "unpaid, refund 20": "buyer 80, unpaid 80",
-    "unpaid, refund 20 cash": "buyer 100, unpaid 100",
-    "unpaid, exchange -30": "buyer 70, unpaid 70+0",
-    "unpaid, refund 10, exchange 20, unpaid": "buyer 110, unpaid 90+20",
-    "card, exchange 30, unpaid, refund 20": "buyer 10, unpaid 0+10",
+    "unpaid, refund 20": "buyer 80, unpaid 80, shortfall 80",
+    "unpaid, refund 20 cash": "buyer 100, unpaid 100, shortfall 100",
+    "unpaid, exchange -30": "buyer 70, unpaid 70+0, shortfall 70",
+    "unpaid, refund 10, exchange 20, unpaid": "buyer 110, unpaid 90+20, shortfall 110",
+    "card, exchange 30, unpaid, refund 20": "buyer 10, unpaid 0+10, shortfall 10",
     "cash, refund 20, exchange 30, card 10": "nobody",
   },
   "a stated amount stands until it is replaced or the payment is withdrawn": {
@@ -96,29 +96,29 @@ const answers: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "unpaid, refund 20, card 80, card, other-card, cash, erase": "nobody",
     "unpaid, refund 20, cash 80, refund 10": "shop 10, exceeds-payments 10",
     "unpaid, refund 20, cash 80, refund 10 cash": "nobody",
-    "unpaid, refund 20, cash 80, correct 15": "buyer 5, unpaid 5",
-    "cash 60, cash 70": "buyer 30, unpaid 30",
+    "unpaid, refund 20, cash 80, correct 15": "buyer 5, unpaid 5, shortfall 5",
+    "cash 60, cash 70": "buyer 30, unpaid 30, shortfall 30",
     "cash 60, unpaid, cash": "nobody",
-    "card, exchange 30, cash 10, first other-card": "buyer 20, unpaid 0+20",
+    "card, exchange 30, cash 10, first other-card": "buyer 20, unpaid 0+20, shortfall 20",
     "card, exchange 30, cash 10, withdraw, cash": "nobody",
   },
   "without a program, the provider's refunds are named but are no debt": {
     card: "nobody",
-    "card, cancel": "unknown, refunds 100",
-    "card, refund 50, correct 5": "unknown, refunds 5",
+    "card, cancel": "unknown, refunds 100, unconfirmed 100",
+    "card, refund 50, correct 5": "unknown, refunds 5, unconfirmed 5",
     "card, refund 50, correct 50 cash": "unknown, refunds 0",
-    "unpaid, refund 20, card 80, refund 10": "unknown, refunds 10",
-    "unpaid, refund 20, card 80, correct 24": "unknown, refunds 4",
+    "unpaid, refund 20, card 80, refund 10": "unknown, refunds 10, unconfirmed 10",
+    "unpaid, refund 20, card 80, correct 24": "unknown, refunds 4, unconfirmed 4",
     "card, refund 20, card 80": "unknown, refunds 0",
-    "card, refund 20, exchange 30, unpaid": "buyer 30, refunds 20, unpaid 0+30",
-    "card, refund 20, exchange 30, card 10": "buyer 20, refunds 20, unpaid 0+20",
+    "card, refund 20, exchange 30, unpaid": "buyer 30, refunds 20, unpaid 0+30, unconfirmed 20",
+    "card, refund 20, exchange 30, card 10": "buyer 20, refunds 20, unpaid 0+20, unconfirmed 20",
     "card, refund 20, exchange 30, unpaid, refund 10, cash 20, correct 0":
-      "buyer 10, refunds 20, unpaid 0+10",
-    "card, refund 50, correct 0, exchange 30, unpaid": "buyer 30, refunds 0, unpaid 0+30",
+      "buyer 10, refunds 20, unpaid 0+10, unconfirmed 20",
+    "card, refund 50, correct 0, exchange 30, unpaid": "buyer 30, refunds 0, unpaid 0+30, shortfall 30",
     "cash, exchange 20, card, cancel": "shop 50, refunds 20, exceeds-payments 50",
   },
   "a missing fact is not guessed": {
-    "card, exchange 20": "unknown",
+    "card, exchange 20": "unknown, no-payment 20",
     "refund 10": "unknown, refunds 10, no-payment 10",
     "refund 10, exchange 20, unpaid": "unknown, refunds 10, unpaid 0+?, no-payment 10",
     "cash, exchange 20, cancel": "unknown, no-payment 70",
@@ -142,7 +142,7 @@ const answers: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "cash, refund 20, found refused 20 exceeds-payments, correct 20 cash": "nobody",
     "card, refund 20, found failed 20, correct 20 cash": "unknown, failed 20",
     "card, found shortfall 30, card": "unknown, shortfall 30",
-    "card, exchange 20, unpaid, found settled, first refund 10": "unknown, unpaid 0+?",
+    "card, exchange 20, unpaid, found settled, first refund 10": "unknown, unpaid 0+?, unconfirmed 10",
   },
   "a settlement by hand ends all debts until money changes": {
     "unpaid, settle": "nobody",
@@ -155,16 +155,15 @@ for (const [law, expected] of Object.entries(answers))
   test(law, async (t) => {
     const { play, ok } = await openShop(t);
     const found: Record<string, string> = {};
-    const [inNeed, open]: [Purchase[], Purchase[]] = [[], []];
+    const open: Purchase[] = [];
     for (const history of Object.keys(expected)) {
       const purchase = await play(history);
       found[history] = summarize(purchase);
-      if (purchase.need) inNeed.unshift(purchase);
       if (purchase.need || found[history].includes("unpaid")) open.unshift(purchase);
     }
     assert.deepEqual(found, expected);
-    assert.deepEqual((await ok("GET /purchases")).map(summarize), inNeed.map(summarize));
-    assert.deepEqual((await ok("GET /purchases?unpaid=true")).map(summarize), open.map(summarize));
+    for (const query of ["", "?unpaid=false&unconfirmed=false"])
+      assert.deepEqual((await ok(`GET /purchases${query}`)).map(summarize), open.map(summarize));
   });
 
 test("the debt and the money at the provider add up to what payout programs compare", async (t) => {

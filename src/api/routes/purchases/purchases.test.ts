@@ -93,7 +93,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await pays(0, "shared 0", []);
     await refused("order-erased", "POST /orders/1/payment", { paid: "provider", reference: "q" });
     await state(1, "unpaid");
-    await lists(["0: unconfirmed 1"]);
+    await lists(["1: unconfirmed 64", "0: unconfirmed 1"]);
     await buy("Teapot", "p");
     await state(2, "unpaid");
     assert.partialDeepStrictEqual((await ok("GET /changes?after=0")).slice(-3), [
@@ -102,7 +102,7 @@ describe("purchases", { concurrency: 4 }, () => {
     ]);
     await pays(0, "settled 0", [1]);
     await pays(1, "settled 0", [1]);
-    await lists([], { unconfirmed: true });
+    await lists(["2: shortfall 64"]);
   });
 
   test("a corrected id reaches inherited references, and a repeated request does not bring it back", async (t) => {
@@ -243,15 +243,12 @@ describe("purchases", { concurrency: 4 }, () => {
     );
   });
 
-  test("a missing reference needs staff only if the shop uses references, or its program says so", async (t) => {
+  test("a missing reference needs staff, whether or not a program says so", async (t) => {
     const { buy, cancel, pays, lists } = await openShop(t, {});
     for (const name of ["Teapot", "Cup"]) await cancel((await buy(name)).number);
     const both = ["1: no-payment 18", "0: no-payment 64"];
-    await lists([]);
-    await lists(both, { unconfirmed: true });
+    await lists(both);
     await pays(1, "no-payment 0", []);
-    await lists(["1: no-payment 18"]);
-    await buy("Vase", "p");
     await lists(both);
   });
 
@@ -420,7 +417,7 @@ describe("purchases", { concurrency: 4 }, () => {
     await pays(1, "settled 0", [64, 64]);
     transfer(1).failed = true;
     await pays(1, "failed 64", [64, 64]);
-    await lists(["1: failed 64"]);
+    await lists(["2: unconfirmed 64", "1: failed 64"]);
     await lists(["1: failed 64"], { order: 1, unconfirmed: true });
     await lists(["2: unconfirmed 64", "1: failed 64"], { customer: "ann", unconfirmed: true });
     await ok("PATCH /orders/2", { metadata: { payout: "A transfer failed." } });

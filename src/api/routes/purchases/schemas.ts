@@ -105,7 +105,7 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       customer: describe(
-        "The customer of the purchase's first order. Only lists of purchases have this field.",
+        "The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field.",
         string,
       ),
       placedAt: describe(
@@ -113,7 +113,7 @@ export const purchaseReply = namedSchema(
         timestamp,
       ),
       cardRefunds: describe(
-        "Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.",
+        "Who makes card refunds, if the setting `card-refunds` states it.",
         stringEnum(...cardRefunders),
       ),
       providerBalanceMinor: describe(
@@ -143,6 +143,10 @@ export const purchaseReply = namedSchema(
       ),
       confirmedMinor: describe(
         "The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards.",
+        integer,
+      ),
+      providerRefundedMinor: describe(
+        "What the provider had refunded in all when your payout program or staff last recorded the outcome `settled`. What is still due is `balance.providerRefundsMinor` less this amount. The field is absent if it is 0, or has become doubtful, for example because a transfer has failed since.",
         integer,
       ),
       settledByHand: describe(

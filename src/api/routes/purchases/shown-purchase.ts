@@ -3,7 +3,7 @@
 import type { CardRefunder } from "../../../features/orders/operation.ts";
 import { payoutNote } from "../../../market/changes/shown-order.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { balanceOf, unpaidByOrder } from "../../../market/money/balance.ts";
+import { balanceOf, providerRefundedAmount, unpaidByOrder } from "../../../market/money/balance.ts";
 import { refundSteps } from "../../../market/money/order-amounts.ts";
 import {
   currentReference,
@@ -15,7 +15,6 @@ import {
 } from "../../../market/money/order-payment.ts";
 import {
   confirmedAmount,
-  isPayable,
   newlyPayableAmount,
   payableAmount,
   providerBalance,
@@ -33,6 +32,7 @@ import {
   sharersMax,
   statesBeforeStatements,
 } from "../../../market/money/purchase.ts";
+import { eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { referencesOf } from "../orders/reading/read-purchase.ts";
 import type { needReasons } from "./schemas.ts";
@@ -79,6 +79,7 @@ function figuresOf(purchase: PurchaseOrders, sharers: readonly number[]) {
     sharedWith,
     payableMinor: payableAmount(states),
     confirmedMinor: confirmedAmount(states),
+    providerRefundedMinor: providerRefundedAmount(states) || undefined,
     settledByHand: settlement && {
       at: new Date(settlement.at).toISOString(),
       current: settlement.position > lastMoneyChange(states),
@@ -98,7 +99,18 @@ interface Need {
   readonly amountMinor: number;
 }
 
-const openAmount = ({ payableMinor, confirmedMinor = 0 }: Figures): number => payableMinor - confirmedMinor;
+const openAmount = ({ payableMinor, confirmedMinor, providerRefundedMinor = 0 }: Figures): number =>
+  payableMinor - (confirmedMinor ?? Math.min(providerRefundedMinor, payableMinor));
+
+/** The differences of exchanges for which nobody has said how they were paid, and which no outcome has found paid. */
+function unstatedDifference({ payments }: Figures, states: readonly OrderState[]): number {
+  const isOpen = (state: OrderState): boolean =>
+    state.order.details?.exchange !== undefined &&
+    !eventsOfKind(state, "payout-recorded").some(({ outcome }) => outcome === "settled");
+  const open = numbersOf(states.filter(isOpen));
+  const unstated = payments.filter(({ order, paid }) => paid === "unstated" && open.includes(order));
+  return sum(unstated.map(({ amountMinor }) => Math.max(0, amountMinor)));
+}
 
 /** What the market can tell without a program. */
 function evidentNeed(figures: Figures, states: readonly OrderState[]): Need | undefined {
@@ -117,10 +129,11 @@ function evidentNeed(figures: Figures, states: readonly OrderState[]): Need | un
       amountMinor: amountMinor + sum(credits.map((step) => step.refundMinor)),
     };
   }
-  if (amountMinor === 0) return undefined;
   if (figures.sharedWith.length > 0) return { reason: "shared", amountMinor };
-  if (figures.unreferencedOrders.length > 0) return { reason: "no-payment", amountMinor };
-  return providerBalanceMinor < 0
+  if (amountMinor > 0 && figures.unreferencedOrders.length > 0) return { reason: "no-payment", amountMinor };
+  const differenceMinor = unstatedDifference(figures, states);
+  if (differenceMinor > 0) return { reason: "no-payment", amountMinor: differenceMinor };
+  return amountMinor > 0 && providerBalanceMinor < 0
     ? { reason: "exceeds-payments", amountMinor: -providerBalanceMinor }
     : undefined;
 }
@@ -143,7 +156,9 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   const owedMinor = sum(states.map(owedAmount));
   const { payout, payableMinor, settledByHand } = figures;
   if (owedMinor > 0 && !settledByHand) return { reason: "owed", amountMinor: owedMinor };
-  if (payout?.current && payout.outcome === "settled") return undefined;
+  // Another order can name the same payment after a program has settled this purchase.
+  const isShared = figures.sharedWith.length > 0 && !settledByHand;
+  if (payout?.current && payout.outcome === "settled" && !isShared) return undefined;
   // Programs that record no outcomes may report in the order's metadata.
   const noted: Need | undefined =
     payout === undefined && states.some(payoutNote)
@@ -154,43 +169,30 @@ function needOf(figures: Figures, states: readonly OrderState[]): Need | undefin
   // One settlement by hand ends both, so neither may hide the other.
   if (reported?.reason === "late-failure" && evident !== undefined)
     return { ...reported, amountMinor: reported.amountMinor + evident.amountMinor };
-  const need = (payout?.current ? (reported ?? evident) : (evident ?? reported)) ?? noted;
-  if (need !== undefined) return need;
-  const amountMinor = openAmount(figures);
-  return amountMinor > 0 ? { reason: "unconfirmed", amountMinor } : undefined;
+  return (
+    (payout?.current ? (reported ?? evident) : (evident ?? reported)) ??
+    noted ??
+    needOfBalance(figures, states)
+  );
 }
 
-/** Once a confirmed refund is corrected, the confirmed amount no longer tells whether the provider's refunds are right. */
-function correctedNeed({ balance, payout }: Figures, states: readonly OrderState[]): Need | undefined {
-  if (payout === undefined || balance.providerRefundsMinor === undefined) return undefined;
-  const isCorrected = states
-    .flatMap(refundSteps)
-    .some((step) => step.kind === "reversal" && isPayable(step) && step.position > payout.position);
-  return isCorrected ? { reason: "unconfirmed", amountMinor: balance.providerRefundsMinor } : undefined;
+/** What is left if nothing is at fault: refunds that nobody has confirmed, or a plain debt. */
+function needOfBalance(figures: Figures, states: readonly OrderState[]): Need | undefined {
+  const { balance, providerRefundedMinor = 0 } = figures;
+  const { owedBy, amountMinor, providerRefundsMinor } = balance;
+  if (providerRefundsMinor !== undefined && providerRefundsMinor !== providerRefundedAmount(states))
+    return { reason: "unconfirmed", amountMinor: Math.abs(providerRefundsMinor - providerRefundedMinor) };
+  if (amountMinor !== undefined)
+    return { reason: owedBy === "buyer" ? "shortfall" : "exceeds-payments", amountMinor };
+  const doubtedMinor = providerRefundsMinor === undefined ? openAmount(figures) : 0;
+  return doubtedMinor > 0 ? { reason: "unconfirmed", amountMinor: doubtedMinor } : undefined;
 }
 
-/**
- * A shop need not record outcomes, so an unconfirmed refund counts only on request, if staff make the refunds, or after
- * an outcome that needed staff.
- */
 export function purchaseForApi(
   purchase: PurchaseOrders,
   sharedWith: readonly number[],
   cardRefunds: CardRefunder | undefined,
-  withUnconfirmed = false,
 ) {
   const figures = figuresOf(purchase, sharedWith);
-  // A program compares again after every correction, but staff look only at what is listed.
-  const need =
-    needOf(figures, purchase.states) ??
-    (cardRefunds === "staff" ? correctedNeed(figures, purchase.states) : undefined);
-  const wasOpen = figures.payout !== undefined && figures.payout.outcome !== "settled";
-  return {
-    ...figures,
-    cardRefunds,
-    need:
-      need?.reason !== "unconfirmed" || withUnconfirmed || cardRefunds === "staff" || wasOpen
-        ? need
-        : undefined,
-  };
+  return { ...figures, cardRefunds, need: needOf(figures, purchase.states) };
 }

@@ -1,0 +1,100 @@
+/**
+ * Finds the purchases that name the same payment as another. A stored index would slow every checkout down, so the
+ * reader scans the references when it is first asked, and later only the new ones. A Bloom filter of their digests
+ * tells which few references are worth a look-up. A purchase stays found after a correction, so the caller must check.
+ * If the other order was erased before it was scanned, a purchase may be missed. It is still listed once it has a refund.
+ */
+import type Database from "better-sqlite3";
+import { firstIndexWhere } from "../../../lib/binary-search.ts";
+import { hash128 } from "../../../lib/hash128.ts";
+import { currentDigest, currentReference, referenceDigest } from "../../../market/money/order-payment.ts";
+import { sharersMax } from "../../../market/money/purchase.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { KeyBloomFilter } from "./key-filter.ts";
+
+const ordersPerStep = 256;
+/** More than the orders, because each step sorts the remaining events. */
+const eventsPerStep = 8_192;
+
+export function sharedPaymentFinder(
+  database: Database.Database,
+  read: (number: number) => OrderState | undefined,
+  ofReference: (reference: string, after: number, before: number) => Iterable<number>,
+) {
+  const nextEvents = database
+    .prepare<number[], [position: number, number: number, digest: number]>(
+      "SELECT position, number, digest FROM payment_events WHERE digest IS NOT NULL AND (position, number) > (+?, +?) " +
+        `ORDER BY position, number LIMIT ${eventsPerStep}`,
+    )
+    .raw();
+  const nextOrders = database
+    .prepare<number[], [number: number, reference: string | null]>(
+      `SELECT number, reference FROM orders WHERE number > +? ORDER BY number LIMIT ${ordersPerStep}`,
+    )
+    .raw();
+  const [seen, digestBytes] = [new KeyBloomFilter(), Buffer.alloc(8)];
+  /** The first orders of the purchases that were found, ascending. */
+  const found: number[] = [];
+  let [lastEvent, lastOrder] = [[-1, -1], -1];
+
+  const placeOf = (number: number): number =>
+    firstIndexWhere(0, found.length, (i) => (found[i] ?? 0) >= number);
+  const has = (number: number): boolean => found[placeOf(number)] === number;
+
+  const parentOf = ({ order }: OrderState) => order.details?.exchange && read(order.details.exchange.of);
+
+  function add(state: OrderState): void {
+    const [parent, { number }] = [parentOf(state), state.order];
+    if (parent !== undefined) add(parent);
+    else if (!has(number)) found.splice(placeOf(number), 0, number);
+  }
+
+  /** Reads an order if it names this payment, and has not merely inherited it. */
+  function readNaming(number: number, digest: number): OrderState | undefined {
+    const state = read(number);
+    if (state?.order.side !== "buy" || currentDigest(state) !== digest) return undefined;
+    const parent = parentOf(state);
+    return parent && currentDigest(parent) === digest ? undefined : state;
+  }
+
+  function examine(number: number, digest: number): void {
+    digestBytes.writeDoubleLE(digest);
+    const key = hash128(digestBytes);
+    const state = seen.mayHave(key) ? readNaming(number, digest) : undefined;
+    seen.add(key);
+    const reference = state && currentReference(state);
+    if (state === undefined || reference === undefined) return;
+    const find = (after: number, before: number): Iterable<number> => ofReference(reference, after, before);
+    // Every other order is examined in its turn, except the first that was scanned. So older orders come first.
+    let left = sharersMax;
+    for (const others of [find(-1, number), find(number, Number.MAX_SAFE_INTEGER)])
+      for (const candidate of others) {
+        const other = readNaming(candidate, digest);
+        if (other === undefined) continue;
+        for (const each of [state, other]) add(each);
+        if (--left === 0) return;
+      }
+  }
+
+  return {
+    /** Scans some more references, and returns true if none is left. Erased ones come first: only text finds a placed order. */
+    scanStep(): boolean {
+      const events = nextEvents.all(...lastEvent);
+      for (const [position, number, digest] of events) {
+        examine(number, digest);
+        lastEvent = [position, number];
+      }
+      if (events.length === eventsPerStep) return false;
+      const orders = nextOrders.all(lastOrder);
+      for (const [number, reference] of orders) {
+        if (reference !== null) examine(number, referenceDigest(reference));
+        lastOrder = number;
+      }
+      return orders.length < ordersPerStep;
+    },
+    has,
+    *between(after: number, before: number): Iterable<number> {
+      for (let i = placeOf(before) - 1; (found[i] ?? after) > after; i--) yield found[i] as number;
+    },
+  };
+}
