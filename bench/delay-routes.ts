@@ -128,6 +128,11 @@ const orderCases = [
   busiestOrderCase("GET /orders/:number/purchase"),
   requestCase("GET /purchases", "with unconfirmed refunds", () => ({ query: "unconfirmed=true&limit=1000" })),
   busiestOrderCase("POST /orders/:number/payment", { paid: "elsewhere", note: "in cash" }),
+  busiestOrderCase("POST /orders/:number/movements", {
+    amountMinor: 1,
+    method: "bank",
+    formerMethod: "cash",
+  }),
   ...Object.entries({ outcome: { outcome: "failed", amountMinor: 1 }, settle: {} }).map(([path, fields]) =>
     requestCase(`POST /orders/:number/purchase/${path}`, "1,000 parts, 400 events", async (shop) => {
       const at = await shop.busiestOrder();

@@ -115,7 +115,8 @@ const meanings: Readonly<Record<string, string>> = {
   "hashes.position": "The position at which the hash was computed.",
   stock: "How the change raised or lowered the stock of each affected item.",
   by: "Who made the change.",
-  movement: "How the change's money moved outside the payment provider, if its request said so.",
+  movement:
+    "How the money moved outside the payment provider. Without this field, the cash book lists it as `unspecified`.",
   "MovementDetails.method": "How the money moved.",
   "MovementDetails.reference": "Your label for the money, unless the customer was erased.",
   "Change.item": "The item that was added or changed, as it is afterwards.",

@@ -195,6 +195,8 @@ describe("the OpenAPI document", () => {
         const body = typeof given === "string" ? given : JSON.stringify(given);
         if (path.includes("/fulfillments/"))
           await world.post(`/orders/${order}/fulfillments`, {}, localTokenHeaders);
+        if (path.endsWith("/movements"))
+          await world.post(`/orders/${order}/payment`, { paid: "unpaid" }, localTokenHeaders);
         if (path.includes("/refunds/")) await world.post(`/orders/${order}/cancel`, {}, localTokenHeaders);
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
         const entry = path === "/waiting-list/{id}" && (await world.get("/waiting-list")).body.list[0];

@@ -110,6 +110,19 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
       }),
     () => onOrder("POST /payment", { paid: "provider", reference: plant() }),
     () => onOrder("POST /cancel", {}),
+    () =>
+      onOrder("POST /return", {
+        lines,
+        paidElsewhere: true,
+        movement: { method: "bank", reference: plant() },
+      }),
+    () =>
+      onOrder("POST /movements", {
+        amountMinor: 1,
+        method: "bank",
+        formerMethod: "cash",
+        reference: plant(),
+      }),
   ];
   return {
     owns: (text: string): boolean => text.startsWith(prefix),

@@ -60,7 +60,7 @@ export const unmarkedMovementSchema = {
 export const contradictoryPaymentSchemas = [
   unmarkedMovementSchema,
   { required: ["paid", "reference"], properties: { reference: { type: "string" } } },
-  { allOf: [has("paidElsewhere", true), { required: ["reference"] }] },
+  { ...has("paidElsewhere", true), required: ["paidElsewhere", "reference"] },
   { required: ["paid", "paidElsewhere"] },
 ];
 

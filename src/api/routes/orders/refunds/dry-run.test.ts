@@ -44,6 +44,15 @@ for (const hasPayments of [false, true])
       "write-off-too-large",
       "refunds/correct",
     ]);
+    const compare = async (order: string, action: string, body: object): Promise<void> => {
+      const before = await ok(`GET ${order}`);
+      const dry = await send(`POST ${order}/${action}?dryRun=true`, body);
+      assert.deepEqual(await ok(`GET ${order}`), before);
+      const real = await send(`POST ${order}/${action}`, body);
+      if (real.data) real.data.balance = (await ok(`GET ${order}/purchase`)).balance;
+      assert.deepEqual(withoutTimes(dry), withoutTimes(real));
+      unseen.delete(dry.error?.reason ?? action);
+    };
     // Only the run without payments waits for the rare refusals.
     if (hasPayments) unseen.clear();
     for (let i = 0; i < (unseen.size > 0 ? 200 : byDepth(3, 15, 200)); i++) {
@@ -65,14 +74,25 @@ for (const hasPayments of [false, true])
           ["return", { ...oneOf(pick(0, 1)), restock: false, missingAt: pick("north", "south") }],
           step < 4 ? ["return", { ...oneOf(1), refundMinor }] : ["cancel", { restock: pick(true, false) }],
         );
-        const body = { ...fields, ...(random() < 0.3 && { paidElsewhere: pick(true, false) }) };
-        const before = await ok(`GET ${order}`);
-        const dry = await send(`POST ${order}/${action}?dryRun=true`, body);
-        assert.deepEqual(await ok(`GET ${order}`), before);
-        const real = await send(`POST ${order}/${action}`, body);
-        if (real.data) real.data.balance = (await ok(`GET ${order}/purchase`)).balance;
-        assert.deepEqual(withoutTimes(dry), withoutTimes(real));
-        unseen.delete(dry.error?.reason ?? action);
+        await compare(order, action, {
+          ...fields,
+          ...(random() < 0.3 && { paidElsewhere: pick(true, false) }),
+        });
+        if (!hasPayments) continue;
+        await compare(order, "movements", {
+          amountMinor: pick(500, -500),
+          method: "cash",
+          correction: random() < 0.2,
+        });
+        if (random() < 0.3)
+          await compare(
+            order,
+            "payment",
+            pick<object>(
+              { paid: "unpaid" },
+              { paid: "provider", reference: `pi_${pick(i, 0, -1)}`, amountMinor: 700 },
+            ),
+          );
       }
     }
     assert.deepEqual([...unseen], []);
