@@ -146,6 +146,20 @@ async function assertCashBookMatchesRelease(url: string, expected: ReleasedPage)
   assert.deepEqual(pickExpectedFields(expected.data, rows), expected.data, url);
 }
 
+/** The list of purchases has grown since. It must still have each purchase that the release listed, with its figures. */
+async function assertPurchasesMatchRelease(url: string, expected: ReleasedPage): Promise<void> {
+  const recorded = expected.data as readonly { readonly orders: readonly number[] }[];
+  const [address, found] = [new URL(url), [] as unknown[]];
+  for (;;) {
+    const { data, next } = JSON.parse((await call(address.href)).body);
+    for (const each of data)
+      if (recorded.some(({ orders }) => orders[0] === each.orders[0])) found.push(each);
+    if (next === undefined) break;
+    address.searchParams.set("before", next);
+  }
+  assert.deepEqual(pickExpectedFields(recorded, found), recorded, url);
+}
+
 export async function assertRecordedReplies({ url }: Market, format: ReleasedFormat): Promise<void> {
   const calls = readCalls(format);
   assert.ok(calls.length > 30);
@@ -162,10 +176,18 @@ export async function assertRecordedReplies({ url }: Market, format: ReleasedFor
       await assertCashBookMatchesRelease(`${url}${path}`, reply as ReleasedPage);
       continue;
     }
+    if (path.startsWith("/purchases")) {
+      await assertPurchasesMatchRelease(`${url}${path}`, reply as ReleasedPage);
+      continue;
+    }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
     const answer = await call(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
-    assert.deepEqual(pickExpectedFields(reply, JSON.parse(answer.body)), reply, what);
+    const shown = JSON.parse(answer.body);
+    // No release has shown outcomes in an order's history.
+    if (path.endsWith("/history"))
+      shown.data = shown.data.filter(({ kind }: { kind: string }) => kind !== "payout-recorded");
+    assert.deepEqual(pickExpectedFields(reply, shown), reply, what);
     assert.equal(answer.status, status, what);
     if (key !== undefined) assert.equal(answer.headers.get("idempotent-replayed"), "true", what);
   }
