@@ -17,7 +17,7 @@ const guidesByTest: Readonly<Record<string, string>> = {
   "test/processes/published/evaluate-url.test.ts": "cloud-experiment",
   "test/processes/published/lessons.test.ts": "course/README",
   "test/processes/guides/office-guides.test.ts":
-    "amounts back-office concepts deliveries-and-counts exchanges files office-orders reports shipping",
+    "back-office concepts deliveries-and-counts files office-orders refunds-and-exchanges reports shipping",
   "test/processes/guides/own-shop.test.ts": "own-shop",
   "test/processes/guides/server-guides.test.ts":
     "api concurrent-changes course/experiments metadata operations rehearsal several-machines standalone tls traces",

@@ -71,7 +71,7 @@ export const officeUnpaid: Scene = async (browser, cleanup) => {
   await field(page, "Address").fill("2 Mill Lane, York");
   await field(page, "Paid").selectOption("not yet");
   await (await review(page, "Create order")).click();
-  await page.getByRole("button", { name: "Record payment" }).waitFor();
+  await page.getByRole("button", { name: "Record money" }).waitFor();
   return await screenshotDownTo(page.locator(".columns", { hasText: "Edit payment" }));
 };
 
@@ -89,7 +89,7 @@ export const officeExchange: Scene = async (browser, cleanup) => {
   await clickButton(page, "Exchange");
   await field(page, "Shirt").fill("1");
   await pickItem(page, "New items", "Linen shirt", 1);
-  await field(page, "Difference paid").selectOption("in cash or by bank transfer");
+  await field(page, "Difference paid").selectOption("in cash");
   await review(page, "Exchange");
   return await screenshotDialog(page);
 };

@@ -1,34 +1,30 @@
 /** Single histories in which wrong advice would cost money. The teapot costs 6,400, and the vase 8,400. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { adviceFor, balanceSentence, unpaidOf } from "../../src/ui/office/money-needs.ts";
-import {
-  planRemedy,
-  remedyCaution,
-  remedySender,
-  reviewPayment,
-} from "../../src/ui/office/money-remedies.ts";
-import type { SendRequest } from "../../src/ui/office/office.ts";
+import { balanceSentence, transferCaution, unpaidOf } from "../../src/ui/office/money-needs.ts";
 import { money, ObedientStaff } from "./obedient-staff.ts";
 import { openShop, TruePurchase, type Way } from "./true-books.ts";
 
-async function teapotOrder(t: TestContext, way: Way) {
+async function teapotOrder(t: TestContext, way: Way, hasProgram = true) {
   const shop = await openShop(t);
   const truth = await new TruePurchase(shop).buy("teapot", way);
-  const staff = new ObedientStaff(truth, () => truth.payOut());
+  const staff = new ObedientStaff(truth, hasProgram);
   /** The sentence, followed by the buttons in brackets. */
   const told = async (): Promise<string> => {
     const { advice } = await staff.page();
     return advice ? [advice.sentence, ...advice.remedies.map(({ label }) => `[${label}]`)].join(" ") : "";
   };
   const assertEven = async (): Promise<void> =>
-    assert.deepEqual([truth.owed, await told(), await truth.isListed({ unpaid: true })], [0, "", false]);
+    assert.deepEqual(
+      [truth.owed, await told(), await truth.isListed(), staff.done.has("settle")],
+      [0, "", false, false],
+    );
   return { shop, truth, staff, told, assertEven };
 }
 
 test("cancelling an unpaid order leaves nothing to refund", async (t) => {
   const { truth, staff, told, assertEven } = await teapotOrder(t, "unpaid");
-  assert.equal(await told(), "The buyer owes €6400. [Record payment] [Cancel order]");
+  assert.equal(await told(), "The buyer owes €6400. [Record money] [Cancel order]");
   await truth.refund("cancel");
   assert.equal(balanceSentence(await staff.purchase(), money), "Nothing is owed.");
   await assertEven();
@@ -50,10 +46,10 @@ test("a failed transfer that was paid in cash is not owed again while the progra
   await truth.payOut("failed");
   assert.equal(
     await told(),
-    "You owe the buyer €6400 after a failed transfer, unless a chargeback has paid it. [A chargeback paid it] [Pay another way] [Check again]",
+    "You owe the buyer €6400 after a failed transfer, unless a chargeback has paid it. [Record money] [Check again]",
   );
   await staff.followAdvice({ pays: "cash" });
-  assert.match(await told(), /^[^€]*wait for its next check\. \[Check again\]$/);
+  assert.match(await told(), /^Check at your provider that its payments less its refunds come to €6400\./);
   await truth.payOut();
   await assertEven();
 });
@@ -61,37 +57,38 @@ test("a failed transfer that was paid in cash is not owed again while the progra
 test("staff leave a refund to a program that is late", async (t) => {
   const { truth, staff, assertEven } = await teapotOrder(t, "right");
   await truth.refund(1_000);
-  await staff.readBalance(true);
+  await staff.readBalance();
   assert.equal(staff.refunded, 0);
   await truth.payOut();
   await assertEven();
 });
 
-test("staff who must settle by hand are also told of the refunds that a late program will now never pay", async (t) => {
-  const { truth, staff, assertEven } = await teapotOrder(t, "right");
+test("staff who pay back cash are also told of the refunds that the provider must make", async (t) => {
+  const { truth, staff, told, assertEven } = await teapotOrder(t, "right", false);
   await truth.exchange("vase", "cash");
   await truth.refund("return");
-  await staff.followAdvice({ pays: "cash" });
+  assert.match(await told(), /^You owe the buyer €2000, which .* should total €6400\./);
+  while (await staff.followAdvice({ pays: "cash" }));
   assert.equal(staff.refunded, 6_400);
   await assertEven();
 });
 
-test("a second payment is added only if both were paid elsewhere", async (t) => {
+test("a deposit and the rest can be paid in any two ways", async (t) => {
   for (const first of ["a part by card", "a part in cash"] as const)
     for (const second of ["card", "cash"] as const) {
       const { staff, assertEven } = await teapotOrder(t, "unpaid");
       for (const pays of [first, second]) await staff.followAdvice({ pays });
-      assert.equal(staff.done.has("settle"), `${first} ${second}`.includes("card"));
       await assertEven();
     }
 });
 
-test("a card payment of an erased customer is refused, with the advice to settle by hand", async (t) => {
+test("a card payment of an erased customer is refused, with the advice to take cash", async (t) => {
   const { truth, staff } = await teapotOrder(t, "unpaid");
   await truth.erase();
+  const body = { paid: "provider", reference: "pi_late" };
   await assert.rejects(
-    staff.press({ kind: "record-payment", paid: "provider", reference: "pi_late" }),
-    /settle .*by hand/,
+    staff.request("POST", `orders/${truth.number}/payment`, body),
+    /Take the money in cash/,
   );
 });
 
@@ -103,7 +100,6 @@ test("two refunds that did not arrive are paid once, although the provider works
     await staff.followAdvice({ pays: "cash" });
     await truth.payOut();
     await assertEven();
-    assert.equal(staff.done.has("settle"), fate === "refused");
   }
 });
 
@@ -112,11 +108,8 @@ test("“Check again” finds that a failed transfer was refunded in the dashboa
   await truth.refund(1_000);
   await truth.payOut("failed");
   truth.refundInDashboard(1_000);
-  assert.match(
-    remedyCaution("pay-another-way", await staff.purchase()) ?? "",
-    /refunded since, use “Check again”/,
-  );
-  await staff.press({ kind: "check-again" });
+  assert.match(transferCaution(await staff.purchase()) ?? "", /refunded since, use “Check again”/);
+  await staff.press("check-again");
   assert.equal((await staff.purchase()).payout?.current, false);
   await truth.payOut();
   await assertEven();
@@ -128,10 +121,11 @@ test("a chargeback of less than the debt, of the debt, or of more is counted onc
     await truth.refund(1_000);
     await truth.payOut("refused");
     await staff.followAdvice({ pays: "cash", chargebackBeyond });
+    await truth.payOut("refused");
+    if (chargebackBeyond < 0) await staff.followAdvice({ pays: "cash" });
     await truth.payOut();
     await assertEven();
     assert.equal((await shop.ok(`GET /orders/${truth.number}`)).refundedMinor, 6_400 - truth.value);
-    assert.equal(staff.done.has("settle"), chargebackBeyond < 0);
   }
 });
 
@@ -140,9 +134,10 @@ test("a payment that arrived only in part is not blamed on a refund alone", asyn
   await truth.payOut();
   assert.match(
     await told(),
-    /^The buyer owes €3200, .* or never received\. \[Record as refund\] \[Edit payment\] \[Settle by hand\]$/,
+    /^The buyer owes €3200, .* or never received\. \[Record money\] \[Record as refund\]$/,
   );
   await staff.followAdvice({ pays: "cash" });
+  await truth.payOut();
   await assertEven();
 });
 
@@ -151,29 +146,22 @@ test("a debt that comes from a payment without its amount, or from a wrong mark,
   const path = `POST /orders/${truth.number}`;
   await truth.refund(1_000);
   await shop.ok(`${path}/payment`, { paid: "elsewhere" });
-  assert.match(await told(), /^You owe the buyer €1000\. .*\[Edit payment\]$/);
+  assert.match(await told(), /^You owe the buyer €1000\. \[Record money\]$/);
   await shop.ok(`${path}/payment`, { paid: "elsewhere", amountMinor: 5_400 });
   assert.equal(await told(), "");
 
   await shop.ok(`${path}/payment`, { paid: "unpaid" });
   const { refundId } = await shop.ok(`${path}/cancel`, { paidElsewhere: true });
-  assert.equal(await told(), "The buyer owes €5400. [Record payment] [Correct refund]");
+  assert.equal(await told(), "The buyer owes €5400. [Record money] [Correct refund]");
   await shop.ok(`${path}/refunds/correct`, { refundId, paidElsewhere: false });
   assert.equal(await told(), "");
 });
 
-test("a remedy on an old page is refused, by the purchase's version and by the order's revision", async (t) => {
-  const { truth, staff, assertEven } = await teapotOrder(t, "unpaid");
-  await truth.refund(1_000);
-  const old = await staff.page();
-  await staff.followAdvice({ pays: "cash" });
-  await assert.rejects(staff.press({ kind: "check-again" }, old), /This purchase has had/);
-  const { version = 0 } = await staff.purchase();
-  await assert.rejects(
-    staff.press({ kind: "check-again" }, { ...old, purchase: { ...old.purchase, version } }),
-    ({ details }) => details.reason === "order-changed",
-  );
-  await assertEven();
+test("money is not recorded twice from an old page", async (t) => {
+  const { staff } = await teapotOrder(t, "unpaid");
+  const [old, deposit] = [await staff.page(), { amountMinor: 1_000, method: "cash" } as const];
+  await staff.recordMoney(deposit, old);
+  await assert.rejects(staff.recordMoney(deposit, old), /This purchase has had/);
 });
 
 test("a transfer with an unknown end is left to the program, unless its customer is erased", async (t) => {
@@ -187,25 +175,14 @@ test("a transfer with an unknown end is left to the program, unless its customer
   assert.match(await told(), /no program can finish it.*\[Settle by hand\]$/);
 });
 
-test("one payment for two orders is completed after a failure, although a program has reported in between", async (t) => {
-  const { truth, staff, assertEven } = await teapotOrder(t, "unpaid");
+test("one card payment for two orders is recorded in shares, although a program reports in between", async (t) => {
+  const { shop, truth, assertEven } = await teapotOrder(t, "unpaid");
   await truth.exchange("vase", "unpaid");
-  const page = await staff.page();
-  const plan = planRemedy(
-    { kind: "record-payment", paid: "provider", reference: truth.payByCard(8_400) },
-    page,
-    money,
-  );
-  assert.equal(plan.kind, "requests");
-  let writes = 0;
-  const request: SendRequest = (method, path, body) =>
-    method === "POST" && ++writes === 2
-      ? Promise.reject(new Error("offline"))
-      : staff.request(method, path, body);
-  const send = remedySender(request, page.purchase, plan.requests);
-  await assert.rejects(send(), /offline/);
-  assert.equal((await truth.payOut()).outcome, "settled");
-  await send();
+  const reference = truth.payByCard(8_400);
+  for (const order of truth.orders) {
+    await shop.ok(`POST /orders/${order}/payment`, { paid: "provider", reference });
+    await truth.payOut();
+  }
   await truth.refund(1_000);
   await truth.payOut();
   await assertEven();
@@ -216,8 +193,8 @@ test("a program's note is shown until staff remove it", async (t) => {
   await truth.refund(1_000);
   await shop.ok(`PATCH /orders/${truth.number}`, { metadata: { payout: "The transfer failed." } });
   assert.equal(await told(), "Your program noted: “The transfer failed.” [Remove note]");
-  await staff.press({ kind: "remove-note" });
-  assert.equal(await told(), "");
+  await staff.press("remove-note");
+  assert.doesNotMatch(await told(), /noted/);
 });
 
 test("no debt is named beside a payment that is unstated, mistyped or shared", async (t) => {
@@ -252,25 +229,46 @@ test("staff leave a difference that the shop's program collects, and later refun
   truth.payByCard(2_000);
   await runProgram();
   await truth.refund(1_000);
-  await staff.readBalance(true);
+  await staff.readBalance();
   assert.equal(staff.refunded, 0);
   await runProgram();
   assert.deepEqual([staff.refunded, await told()], [1_000, ""]);
 });
 
 test("a refund that was paid and then corrected downwards is collected, or left to the buyer", async (t) => {
-  for (const hasProgram of [false, true]) {
-    const { truth, staff, assertEven } = await teapotOrder(t, "right");
-    const payOut = () => (hasProgram ? truth.payOut() : staff.readBalance(false));
-    await truth.refund(5_000);
-    await payOut();
-    await truth.correctRefund(5_000, 500);
-    await payOut();
-    await staff.followAdvice({ pays: "nothing" });
-    await payOut();
-    await assertEven();
-    assert.ok(staff.done.has(hasProgram ? "record-refund" : "settle"));
-  }
+  for (const payer of ["program", "staff who mark it", "staff who do not"])
+    for (const pays of ["nothing", "cash"] as const) {
+      const { truth, staff, assertEven } = await teapotOrder(t, "right", payer === "program");
+      const payOut = () => (payer === "program" ? truth.payOut() : staff.readBalance());
+      await truth.refund(5_000);
+      await payOut();
+      if (payer === "staff who mark it") await staff.press("mark-refunded");
+      await truth.correctRefund(5_000, 500);
+      for (let remedies = 0; remedies < 3; remedies++) {
+        await payOut();
+        await staff.followAdvice({ pays });
+      }
+      await assertEven();
+      assert.ok(staff.done.has(pays === "cash" ? "money in" : "record-refund"));
+    }
+});
+
+test("a marked refund is not asked for again, and a further one names the rest and the total", async (t) => {
+  const { truth, staff, told, assertEven } = await teapotOrder(t, "right", false);
+  await truth.refund(1_000);
+  assert.equal(
+    await told(),
+    "Refunds at your provider should total €1000. Check that at your provider. [Mark as refunded] [Check again]",
+  );
+  await staff.followAdvice({ pays: "cash" });
+  await truth.exchange("vase", "right");
+  await assertEven();
+  assert.equal(balanceSentence(await staff.purchase(), money), "Nothing is owed.");
+  await truth.refund(500);
+  assert.match(
+    await told(),
+    /^€500 is due; with the €1000 already made, refunds at your provider should total €1500\./,
+  );
 });
 
 test("an erased customer's failed transfer is paid once, without a wait for the program", async (t) => {
@@ -279,23 +277,9 @@ test("an erased customer's failed transfer is paid once, without a wait for the 
   await truth.payOut("failed");
   await truth.erase();
   await staff.followAdvice({ pays: "cash" });
-  assert.match(await told(), /^No program can check this again/);
+  assert.match(await told(), /^Check at your provider .* €6400\. \[Mark as refunded\]$/);
   await staff.followAdvice({ pays: "cash" });
   await assertEven();
-});
-
-test("an unpaid difference is named only if it came after the settlement by hand", async (t) => {
-  const { truth, staff } = await teapotOrder(t, "right");
-  await truth.settleByHand();
-  await truth.exchange("vase", "unpaid");
-  const { purchase, orders } = await staff.page();
-  const isNamed = (at: string) =>
-    adviceFor(
-      purchase,
-      money,
-      orders.map((order) => ({ ...order, at })),
-    )?.sentence.includes("Collect €2000");
-  assert.deepEqual(["1960-01-01T00:00:00.000Z", "2999-01-01T00:00:00.000Z"].map(isNamed), [false, true]);
 });
 
 test("a cancelled order whose payment was removed sends staff to that payment", async (t) => {
@@ -328,26 +312,37 @@ test("a cancelled copy that is restated as unpaid is resolved only if its paymen
   }
 });
 
-test("a payment's review names the maximum, and the payment that it is added to", async (t) => {
-  const { truth, staff } = await teapotOrder(t, "unpaid");
-  const review = async (amountMinor: number) => reviewPayment(amountMinor, await staff.page(), money);
-  await assert.rejects(review(6_401), /At most €6400 .* give €1 back/);
+test("one transfer for two invoices is split between them, and nothing is given back", async (t) => {
+  const { shop, truth, staff } = await teapotOrder(t, "unpaid");
+  const transfer = () => staff.recordMoney({ amountMinor: 8_200, method: "bank" });
+  await assert.rejects(transfer(), /Enter €6400 here, .* None is known, so check the amount/);
+  const other = { name: "cup", quantity: 1, paid: "unpaid" };
+  await shop.ok("POST /orders", { ...other, customer: "somebody else" });
+  const { number } = await shop.ok("POST /orders", { ...other, customer: truth.customer });
+  await assert.rejects(transfer(), {
+    message: `The buyer owes only €6400 here. Enter €6400 here, and the rest on the buyer's other open orders: #${number} (€1800).`,
+  });
+});
+
+test("a refund that is left to the provider is not paid out as money", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "right");
   await truth.refund(1_000);
-  assert.equal(await review(6_400), undefined);
-  await staff.press({ kind: "record-payment", paid: "elsewhere", amountMinor: 2_000 });
-  await assert.rejects(review(4_401), /At most €4400 /);
-  assert.equal(await review(4_400), "This is added to the €2000 already recorded, which makes €6400.");
+  await assert.rejects(
+    staff.recordMoney({ amountMinor: -1_000, method: "cash" }),
+    /press “Correct” beside that refund/,
+  );
 });
 
 test("the instruction to pay names the order", async (t) => {
   const { truth, staff } = await teapotOrder(t, "cash");
   await truth.refund(2_000);
-  const { message } = await staff.press({ kind: "pay-another-way" });
+  const message = await staff.recordMoney({ amountMinor: -2_000, method: "cash" });
   assert.match(message, new RegExp(`Now pay €2000 for order #${truth.number} `));
 });
 
 test("staff are not told to refund what is missing of nothing", () => {
-  const sentence = balanceSentence({ balance: { owedBy: "unknown", providerRefundsMinor: 0 } }, money);
-  assert.match(sentence, /^Your provider should have refunded nothing\./);
+  const balance = { owedBy: "unknown", providerRefundsMinor: 0 } as const;
+  const sentence = balanceSentence({ balance, cardRefunds: "staff" }, money);
+  assert.match(sentence, /should total €0\./);
   assert.doesNotMatch(sentence, /missing/);
 });

@@ -1,7 +1,7 @@
 /**
  * The cash book of drawn histories, which go on for several days. The judge is till.ts. The laws:
- * 1. Each day's amounts add up to what the till and the bank account have gained, apart from settlements by hand.
- * 2. Each settlement by hand is one row without an amount. If it names a debt, that is the debt in the true books.
+ * 1. Each day's amounts add up to what the till and the bank account have gained.
+ * 2. Each settlement by hand is one row without an amount. If it names a debt, that is the debt in the true books, which is given up.
  * 3. No later command changes a closed day. An erasure removes its customer's texts, and nothing else.
  * 4. The list, in pages of any size, has the rows of the export.
  */
@@ -21,7 +21,7 @@ const acts = fc.record({
   buyer: fc.nat(1),
   kind: fc.oneof(
     { weight: 6, arbitrary: fc.constantFrom("refund", "exchange", "correct", "advice", "advice") },
-    { weight: 1, arbitrary: fc.constantFrom("return", "cancel", "erase") },
+    { weight: 1, arbitrary: fc.constantFrom("return", "cancel", "erase", "give up") },
   ),
   item: fc.constantFrom<Item>("teapot", "vase", "cup"),
   way: fc.constantFrom("right", "cash", "cash", "unpaid", "unpaid"),
@@ -64,13 +64,15 @@ async function perform(staff: ObedientStaff, act: Act): Promise<unknown> {
   const [{ truth }, { kind, item, way, amount }] = [staff, act];
   if (truth.orders.length === 0) return await truth.buy(item, way);
   if (kind === "erase") return await truth.erase();
-  if (kind === "advice") return await staff.followAdvice(act);
+  // After a settlement by hand, there is no balance to follow, so only further refunds are drawn.
+  const isGivenUp = staff.done.has("settle");
+  if (kind === "advice") return isGivenUp || (await staff.followAdvice(act));
+  if (kind === "give up") return isGivenUp || (await staff.settleByHand());
   if (truth.value === 0) return;
   if (kind === "return" || kind === "cancel") return await truth.refund(kind, way === "cash");
   if (kind === "refund")
     return amount > 0 && amount < truth.value && (await truth.refund(amount, way === "cash"));
-  // After a settlement by hand, there is no balance, so only further refunds are drawn.
-  if (staff.done.has("settle")) return;
+  if (isGivenUp) return;
   if (kind === "correct") return await correctCashRefund(truth, amount);
   return await truth.exchange(item, truth.isErased && way === "right" ? "cash" : way);
 }
@@ -81,31 +83,27 @@ class History {
   readonly #staff: readonly ObedientStaff[];
   readonly #accounts = new TillAndBank();
   readonly #closedDays = new Map<number, readonly CashBookRow[]>();
-  /** The money that today's settlements by hand have moved. */
-  #settledMinor = 0;
   #settlements = 0;
   day: number;
 
-  constructor(shop: Shop, day: number) {
+  constructor(shop: Shop, day: number, hasProgram: boolean) {
     const send: Shop["send"] = (request, body) => {
       if (request.endsWith("/purchase/settle")) this.#settlements++;
       return shop.send(request, body);
     };
     [this.#shop, this.day] = [shop, day];
-    this.#staff = [0, 1].map(() => new ObedientStaff(new TruePurchase({ ...shop, send })));
+    this.#staff = [0, 1].map(() => new ObedientStaff(new TruePurchase({ ...shop, send }), hasProgram));
   }
 
   /** Enters the money that a step moves, and checks law 2. */
   async #observe(staff: ObedientStaff, account: Account, step: () => Promise<unknown>): Promise<void> {
     const { truth } = staff;
     const [paid, owed, refunded] = [paidPastProvider(truth), truth.owed, staff.refunded];
-    const [value, settlements] = [truth.value, this.#settlements];
+    const settlements = this.#settlements;
     await step();
     const movedMinor = paidPastProvider(truth) - paid;
     this.#accounts.enter(this.day, account, movedMinor);
     if (this.#settlements === settlements) return;
-    // A chargeback beyond the debt is recorded as a refund, which lowers the value, before the rest is settled.
-    this.#settledMinor += movedMinor + value - truth.value;
     const { settled, ...row } = (await readDay(this.#shop, this.day)).at(-1) ?? {};
     assert.partialDeepStrictEqual(row, { kind: "settlement", order: truth.orders[0] });
     assert.ok(settled);
@@ -120,7 +118,7 @@ class History {
     this.#shop.world.market.wallClock = startOf(this.day) + (act.endsDay ? dayMs - 1 : 0);
     await this.#observe(staff, act.account, () => perform(staff, act));
     if (hasProgram) await staff.truth.payOut(act.transfers);
-    await this.#observe(staff, act.account, () => staff.readBalance(hasProgram));
+    await this.#observe(staff, act.account, () => staff.readBalance());
     if (act.endsDay) await this.closeDay();
   }
 
@@ -130,7 +128,7 @@ class History {
     const rows = await readDay(this.#shop, day, 1 + (day % 3));
     assert.equal(
       sum(rows.map(({ amountMinor = 0 }) => amountMinor)),
-      this.#accounts.gain(day, "till") + this.#accounts.gain(day, "bank") - this.#settledMinor,
+      this.#accounts.gain(day, "till") + this.#accounts.gain(day, "bank"),
     );
     assert.equal(rows.filter(({ amountMinor }) => amountMinor === undefined).length, this.#settlements);
     const lines = (await this.#shop.market.exportCashBook(periodOf(day))).split("\r\n").slice(1, -1);
@@ -141,7 +139,7 @@ class History {
       ),
     );
     this.#closedDays.set(this.day++, rows);
-    [this.#settledMinor, this.#settlements] = [0, 0];
+    this.#settlements = 0;
   }
 
   /** Checks law 3. Returns the kinds of all rows. */
@@ -168,7 +166,7 @@ for (const hasProgram of [false, true])
     let [shop, day] = [await openShop(t), 0];
     const property = fc.asyncProperty(fc.array(acts, { minLength: 6, maxLength: 16 }), async (drawn) => {
       if (shop.world.market.orders.length > 40) shop = await openShop(t);
-      const history = new History(shop, day);
+      const history = new History(shop, day, hasProgram);
       day += drawn.length + 1;
       for (const act of drawn) await history.perform(act, hasProgram);
       await history.closeDay();

@@ -5,7 +5,7 @@
  * 3. No program's transfer exceeds what is due.
  * 4. Within ten remedies, buyer and shop are even, and nothing is listed.
  * 5. The report, the export and the books agree on what is unpaid.
- * 6. One order without a correction, a failed transfer, a part payment or an erasure is never settled by hand.
+ * 6. Nothing is settled by hand.
  * 7. An order that was entered with another's payment has a known balance once it is restated as unpaid.
  * 8. A program that is started after staff have made the refunds pays none of them again.
  */
@@ -15,11 +15,10 @@ import fc from "fast-check";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { BazaarClient } from "../../src/client/index.ts";
 import { byDepth } from "../../src/lib/depth.test-support.ts";
-import { balanceAfterExchange } from "../../src/ui/office/balance-preview.ts";
 import { type Buyer, ObedientStaff } from "./obedient-staff.ts";
 import { checkOutRelease, needsRelease, type Release } from "./old-release.ts";
 import { sum } from "./provider-books.ts";
-import { type Item, openShop, prices, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
+import { type Item, openShop, type Shop, type TransferFate, TruePurchase } from "./true-books.ts";
 
 const items = fc.constantFrom<Item>("teapot", "vase", "cup");
 const ways = fc.constantFrom("right", "right", "cash", "unpaid", "unpaid");
@@ -77,12 +76,11 @@ class History {
   readonly #program: Program;
   readonly #client: BazaarClient;
   #hasCorrection = false;
-  #hasFailure = false;
 
   constructor(shop: Shop, program: Program, client: BazaarClient) {
     [this.#program, this.#client] = [program, client];
     this.truth = new TruePurchase(withPreviews(shop));
-    this.staff = new ObedientStaff(this.truth, () => this.#runProgram("paid"));
+    this.staff = new ObedientStaff(this.truth, this.#hasProgram);
   }
 
   get #hasProgram(): boolean {
@@ -98,9 +96,7 @@ class History {
   }
 
   async #runProgram(fate: TransferFate): Promise<void> {
-    if (!this.#hasProgram) return;
-    const { outcome, reason } = await this.truth.payOut(fate, this.#client);
-    this.#hasFailure ||= outcome === "failed" || (outcome === "refused" && reason === undefined);
+    if (this.#hasProgram) await this.truth.payOut(fate, this.#client);
   }
 
   /** Checks law 1. Returns what the buyer owes by the books, once the provider has refunded what the balance names. */
@@ -121,27 +117,20 @@ class History {
   async #afterChange(fate: TransferFate, isPaidOut: boolean): Promise<void> {
     await this.#checkBalance();
     if (isPaidOut || this.#program !== "late") await this.#runProgram(fate);
-    if (isPaidOut || this.#program !== "none") await this.staff.readBalance(this.#hasProgram);
+    if (isPaidOut || this.#program !== "none") await this.staff.readBalance();
     await this.#checkBalance();
-  }
-
-  /** Checks law 2 for an exchange. */
-  async #exchange(item: Item, way: Act["way"]): Promise<void> {
-    const paid = ({ right: "provider", cash: "elsewhere", unpaid: "unpaid" } as const)[way];
-    const preview = balanceAfterExchange(await this.staff.purchase(), prices[item] - this.truth.value, paid);
-    await this.truth.exchange(item, way);
-    await this.staff.checkPreview(preview);
   }
 
   async #change({ kind, item, way, amount }: Act): Promise<unknown> {
     const { truth, staff } = this;
-    // After a settlement by hand, there is no balance, so only further refunds are drawn.
-    if (staff.done.has("settle") && !["refund", "return", "cancel"].includes(kind)) return;
     if (kind === "erase") return await truth.erase();
-    if (kind === "restate") return truth.isErased || (await staff.press({ kind: "check-again" }));
+    if (kind === "restate") {
+      const isOffered = (await staff.page()).advice?.remedies.some((each) => each.kind === "check-again");
+      return isOffered && (await staff.press("check-again"));
+    }
     if (truth.value === 0) return;
     if (kind === "exchange")
-      return await this.#exchange(item, truth.isErased && way === "right" ? "cash" : way);
+      return await truth.exchange(item, truth.isErased && way === "right" ? "cash" : way);
     if (kind === "return" || kind === "cancel") return await truth.refund(kind, way === "cash");
     if (kind === "refund") return amount < truth.value && (await truth.refund(amount, way === "cash"));
     const last = (await truth.shop.ok(`GET /orders/${truth.number}`)).refunds?.at(-1);
@@ -208,10 +197,7 @@ class History {
       { owed: truth.owed, isListed: await truth.isListed({ unpaid: true }) },
       { owed: 0, isListed: false },
     );
-    const isUnusual =
-      this.#hasCorrection || this.#hasFailure || truth.isErased || staff.done.has("part payment");
-    if (truth.orders.length === 1 && !isUnusual)
-      assert.ok(!staff.done.has("settle"), "it needs no settlement by hand");
+    assert.ok(!staff.done.has("settle"), "it needs no settlement by hand");
   }
 }
 
@@ -258,15 +244,7 @@ async function checkLaws(
   return done;
 }
 
-const everywhere = [
-  "preview",
-  "record-payment",
-  "set-off",
-  "part payment",
-  "cancel-order",
-  "pay-another-way",
-  "settle",
-];
+const everywhere = ["money in", "money out", "card payment", "part payment", "cancel-order"];
 const cases: readonly (readonly [
   name: string,
   program: Program,
@@ -281,7 +259,7 @@ const cases: readonly (readonly [
   ],
   ["with a program", "prompt", [...everywhere, "chargeback", "check-again"]],
   ["with a program that is late, or stopped for a while", "late", everywhere],
-  ["with the client of 1.0", "prompt", ["set-off"], "1.0"],
+  ["with the client of 1.0", "prompt", ["money in"], "1.0"],
 ];
 
 for (const [name, program, expected, release] of cases) {

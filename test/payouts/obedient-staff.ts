@@ -4,17 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { present } from "../../src/lib/assert.ts";
-import { balanceAfterPayment } from "../../src/ui/office/balance-preview.ts";
 import { type Advice, adviceFor, balanceSentence, type RemedyKind } from "../../src/ui/office/money-needs.ts";
-import {
-  planRemedy,
-  proposedPayment,
-  type RemedyChoice,
-  type RemedyPlan,
-  remedySender,
-  type ShownPurchase,
-} from "../../src/ui/office/money-remedies.ts";
-import { type Api, RequestRefusedError, type SendRequest } from "../../src/ui/office/office.ts";
+import { type Movement, plainRemedies, previewMovement } from "../../src/ui/office/money-remedies.ts";
+import { type Api, type Order, RequestRefusedError, type SendRequest } from "../../src/ui/office/office.ts";
 import { sum } from "./provider-books.ts";
 import type { TruePurchase } from "./true-books.ts";
 
@@ -26,10 +18,6 @@ function amountAfter(words: string, text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** What a text says that the provider should have refunded in all. */
-const refundsDue = (words: string, text: string): number | undefined =>
-  text.includes("should have refunded nothing") ? 0 : amountAfter(words, text);
-
 /** What the buyer does, where the advice leaves that open. */
 export interface Buyer {
   readonly pays: "card" | "cash" | "a part by card" | "a part in cash" | "nothing";
@@ -37,15 +25,23 @@ export interface Buyer {
   readonly chargebackBeyond?: number | undefined;
 }
 
+interface Page {
+  readonly purchase: Api["Purchase"];
+  readonly orders: readonly Order[];
+  readonly advice: Advice | undefined;
+}
+
+const remedyOf = ({ advice }: Page, kind: RemedyKind) => advice?.remedies.find((each) => each.kind === kind);
+
 export class ObedientStaff {
   /** The remedies that they have carried out, and notable cases that they have met. */
   readonly done = new Set<string>();
   readonly truth: TruePurchase;
-  readonly #afterRequest: () => Promise<unknown>;
+  readonly #hasProgram: boolean;
 
-  /** `afterRequest` lets a payout program run between the requests of one remedy. */
-  constructor(truth: TruePurchase, afterRequest = async (): Promise<unknown> => undefined) {
-    [this.truth, this.#afterRequest] = [truth, afterRequest];
+  /** `hasProgram` is the answer that they get if they ask who makes card refunds. */
+  constructor(truth: TruePurchase, hasProgram: boolean) {
+    [this.truth, this.#hasProgram] = [truth, hasProgram];
   }
 
   readonly request: SendRequest = async (method, path, body) => {
@@ -58,7 +54,7 @@ export class ObedientStaff {
     return this.truth.shop.ok(`GET /orders/${this.truth.number}/purchase`);
   }
 
-  async page(): Promise<ShownPurchase & { readonly advice: Advice | undefined }> {
+  async page(): Promise<Page> {
     const purchase = await this.purchase();
     const orders = await Promise.all(
       purchase.orders.map((number) => this.truth.shop.ok(`GET /orders/${number}`)),
@@ -71,135 +67,118 @@ export class ObedientStaff {
     return sum(this.truth.payments.map((id) => this.truth.shop.books.sent(id)));
   }
 
-  async press(choice: RemedyChoice, page?: ShownPurchase): Promise<RemedyPlan> {
-    const shown = page ?? (await this.page());
-    const plan = planRemedy(choice, shown, money);
-    if (plan.kind === "refused") return plan;
-    let writes = 0;
-    const request: SendRequest = async (method, path, body) => {
-      if (method !== "GET" && writes++ > 0) await this.#afterRequest();
-      return await this.request(method, path, body);
-    };
-    await remedySender(request, shown.purchase, plan.requests)();
-    this.done.add(choice.kind);
-    return plan;
+  async press(kind: keyof typeof plainRemedies, lackingMinor = 0): Promise<void> {
+    const page = await this.page();
+    const { order } = present(remedyOf(page, kind), `the button ${kind}`);
+    const { method, path, body } = plainRemedies[kind](page.purchase, order, lackingMinor);
+    await this.request(method, path, body);
+    this.done.add(kind);
   }
 
-  /** A review's balance agrees with the books, and with the market's unless that awaits a program's next check. */
-  async checkPreview(preview: Api["Purchase"]["balance"]): Promise<void> {
-    if (preview === undefined) return;
-    const figures = ({ owedBy, amountMinor = 0, providerRefundsMinor = 0 }: typeof preview) =>
-      [owedBy === "shop" ? -amountMinor : amountMinor, providerRefundsMinor] as const;
-    const [debt, refunds] = figures(preview);
-    assert.equal(debt, refunds - this.refunded - this.truth.owed, "the review's debt");
-    const { balance, payout } = await this.purchase();
-    if (payout === undefined || (!payout.current && balance?.providerRefundsMinor !== undefined))
-      assert.deepEqual(figures(preview), figures(present(balance, "the balance")), "the review");
-    this.done.add("preview");
+  /** Saves “Record money”, checks that its review was right, and returns the message. */
+  async recordMoney(movement: Movement, shown?: Page): Promise<string> {
+    const page = shown ?? (await this.page());
+    const number = remedyOf(page, "record-money")?.order ?? this.truth.number;
+    const order = present(
+      page.orders.find((each) => each.number === number),
+      "the remedy's order",
+    );
+    const tools = { request: this.request, money };
+    const { path, body, balance, message } = await previewMovement(tools, page.purchase, order, movement);
+    await this.request("POST", path, body);
+    assert.deepEqual(balance, (await this.purchase()).balance, "the review");
+    this.truth.owed += movement.amountMinor;
+    this.done.add(
+      movement.method === "chargeback" ? "chargeback" : movement.amountMinor > 0 ? "money in" : "money out",
+    );
+    return message;
   }
 
-  /** Brings the provider's refunds to the total that a text names, if any. */
-  #matchRefunds(text: string): void {
-    const missing = (refundsDue("total|if it was paid,", text) ?? this.refunded) - this.refunded;
-    if (missing < 0 && text.includes("collect the excess")) this.truth.owed -= missing;
-    else assert.equal(this.truth.refundInDashboard(missing), missing, "the dashboard can refund it");
-    if (missing > 0) this.done.add("dashboard");
-  }
-
-  /** Settles by hand, and moves the money that the text names. */
-  async #settle(text: string): Promise<void> {
+  async settleByHand(): Promise<void> {
     const { version } = await this.purchase();
     await this.request("POST", `orders/${this.truth.number}/purchase/settle`, { version });
     this.done.add("settle");
+  }
+
+  /** Makes the refunds that the provider lacks by a sentence, and returns what it has refunded in excess. */
+  #matchProvider(sentence: string): number {
     const held = sum(this.truth.payments.map((id) => this.truth.shop.books.left(id)));
-    this.truth.owed -= held - (amountAfter("should come to", text) ?? held);
-    if (text.includes("pay them yourself")) this.truth.owed -= amountAfter("Refunds of", text) ?? 0;
-    this.truth.owed += amountAfter("buyer owes", text) ?? 0;
-    this.truth.owed -= amountAfter("You owe the buyer|then pay|pay the other", text) ?? 0;
-    this.#matchRefunds(text);
+    const total = amountAfter("should total", sentence);
+    const missing =
+      total === undefined ? held - (amountAfter("come to", sentence) ?? held) : total - this.refunded;
+    if (missing <= 0) return -missing;
+    assert.equal(this.truth.refundInDashboard(missing), missing, "the dashboard can refund it");
+    this.done.add("dashboard");
+    return 0;
   }
 
   /** Follows the balance's sentence, which ends each dialog. Staff who have a list of due refunds leave them to it. */
-  async readBalance(hasProgram: boolean): Promise<void> {
+  async readBalance(): Promise<void> {
     const purchase = await this.purchase();
-    const sentence = balanceSentence(purchase, money);
-    if (this.refunded > (refundsDue("total", sentence) ?? this.refunded)) await this.#settle(sentence);
-    else if (
-      purchase.cardRefunds !== "staff" &&
-      !(hasProgram && sentence.includes("only if no payout program runs"))
-    )
-      this.#matchRefunds(sentence);
+    if (!this.#hasProgram && purchase.cardRefunds !== "staff")
+      this.#matchProvider(balanceSentence(purchase, money));
   }
 
-  async #collect(page: ShownPurchase, sentence: string, { pays }: Buyer): Promise<void> {
-    const proposed = proposedPayment(page.purchase);
-    const amountMinor = pays.startsWith("a part") ? Math.ceil(proposed / 2) : proposed;
-    // The market refuses a payment's id for an erased customer.
-    const paid = pays.endsWith("card") && !this.truth.isErased ? "provider" : "elsewhere";
-    const review = planRemedy({ kind: "record-payment", paid, amountMinor }, page, money);
-    if (review.kind === "refused") return await this.#settle(`${sentence.split(".")[0]} ${review.message}`);
-    const { reference } = this.truth.pay(amountMinor, paid === "provider" ? "right" : "cash");
-    await this.press({ kind: "record-payment", paid, amountMinor, reference }, page);
-    await this.checkPreview(balanceAfterPayment(page.purchase, amountMinor, paid));
-    if (amountMinor < proposed) this.done.add("part payment");
-    else if (
-      page.purchase.payments?.some((one) => one.paid === "unpaid" && (one.unpaidMinor ?? 0) < one.amountMinor)
-    )
-      this.done.add("set-off");
-  }
-
-  async #payAnotherWay(page: ShownPurchase): Promise<void> {
-    const { kind, message } = await this.press({ kind: "pay-another-way" }, page);
-    if (kind === "refused") await this.#settle(message);
-    else this.truth.owed -= present(amountAfter("Now pay", message), "the amount to pay");
+  async #collect(page: Page, debt: number, { pays }: Buyer): Promise<void> {
+    const share = (minor: number): number => (pays.startsWith("a part") ? Math.ceil(minor / 2) : minor);
+    if (pays.startsWith("a part")) this.done.add("part payment");
+    // An order takes one payment by card, and that of an erased customer takes none.
+    const open = page.purchase.payments?.find(({ paid, unpaidMinor }) => unpaidMinor && paid !== "provider");
+    if (!pays.endsWith("card") || !open?.unpaidMinor || this.truth.isErased)
+      return void (await this.recordMoney({ amountMinor: share(debt), method: "cash" }, page));
+    const amountMinor = share(open.unpaidMinor);
+    const body = { paid: "provider", reference: this.truth.payByCard(amountMinor), amountMinor };
+    const { data } = await this.request<Order>("POST", `orders/${open.order}/payment?dryRun=true`, body);
+    await this.request("POST", `orders/${open.order}/payment`, body);
+    assert.deepEqual(data.balance, (await this.purchase()).balance, "the review");
+    this.done.add("card payment");
   }
 
   /** The shop has lost the dispute, so what the buyer took beyond the debt lowers the price of the goods. */
-  async #recordChargeback(page: ShownPurchase, beyond: number): Promise<void> {
-    const loss = Math.min(beyond, this.truth.value);
-    const amountMinor = Math.max(1, this.truth.owed + loss);
-    this.truth.owed -= amountMinor;
-    this.truth.lowerValue(Math.max(0, loss));
-    const { kind, message } = await this.press({ kind: "chargeback", amountMinor }, page);
-    if (kind === "requests") return;
-    const refundMinor = amountAfter("record the other", message);
-    if (refundMinor)
-      await this.request("POST", `orders/${this.truth.number}/refunds`, { refundMinor, paidElsewhere: true });
-    await this.#settle(message);
+  async #recordChargeback(debt: number, beyond: number): Promise<void> {
+    const taken = Math.max(1, debt + Math.min(beyond, this.truth.value));
+    const enter = (amount: number) => this.recordMoney({ amountMinor: -amount, method: "chargeback" });
+    const message = await enter(taken).catch((error: Error) => error.message);
+    const here = amountAfter("Enter", message);
+    if (here === undefined) return assert.equal(message, "It is recorded.");
+    await enter(here);
+    await this.truth.refund(taken - here, true);
   }
 
   /** Carries out one remedy. Returns false if the office gives no advice. */
   async followAdvice(buyer: Buyer): Promise<boolean> {
-    const { advice, ...page } = await this.page();
-    if (advice === undefined) return false;
-    const { sentence, remedies } = advice;
-    const offers = (kind: RemedyKind): boolean => remedies.some((remedy) => remedy.kind === kind);
-    const debt = amountAfter("buyer owes", sentence);
-    if (offers("mark-refunded")) {
-      assert.ok(await this.truth.isListed(), "a due refund is listed");
-      this.#matchRefunds(sentence);
-      await this.press({ kind: "mark-refunded" }, page);
-      assert.equal(balanceSentence(await this.purchase(), money), "Nothing is owed.");
-      return true;
-    }
-    if (buyer.pays === "nothing" && (await this.#giveUp(advice, debt ?? 0))) return true;
-    if (offers("record-payment")) await this.#collect(page, sentence, buyer);
-    else if (offers("chargeback") && buyer.chargebackBeyond !== undefined)
-      await this.#recordChargeback(page, buyer.chargebackBeyond);
-    else if (offers("pay-another-way")) await this.#payAnotherWay(page);
-    else if (offers("check-again")) await this.press({ kind: "check-again" }, page);
+    const page = await this.page();
+    if (page.advice === undefined) return false;
+    const { sentence } = page.advice;
+    assert.ok(await this.truth.isListed(), `it is listed: ${sentence}`);
+    const [debt, due] = [
+      amountAfter("buyer owes|which is", sentence),
+      amountAfter("You owe the buyer", sentence),
+    ];
+    if (debt !== undefined && buyer.pays === "nothing" && (await this.#giveUp(page, debt))) return true;
+    if (debt !== undefined) await this.#collect(page, debt, buyer);
+    else if (due !== undefined && sentence.includes("chargeback") && buyer.chargebackBeyond !== undefined)
+      await this.#recordChargeback(due, buyer.chargebackBeyond);
+    else if (due !== undefined)
+      assert.equal(
+        amountAfter("Now pay", await this.recordMoney({ amountMinor: -due, method: "bank" }, page)),
+        due,
+      );
+    else if (this.#hasProgram && remedyOf(page, "check-again")) await this.press("check-again");
+    else if (remedyOf(page, "mark-refunded"))
+      await this.press("mark-refunded", this.#matchProvider(sentence));
     else {
-      assert.ok(offers("settle"), `no button helps: ${sentence}`);
-      await this.#settle(sentence);
+      assert.ok(remedyOf(page, "settle"), `no button helps: ${sentence}`);
+      await this.settleByHand();
     }
     return true;
   }
 
   /** Cancels the order of a buyer who does not pay, or lets them keep the money. Returns false if neither is possible. */
-  async #giveUp({ remedies }: Advice, debt: number): Promise<boolean> {
-    const remedy = remedies.find(
-      ({ kind }) => kind === "cancel-order" || (kind === "record-refund" && debt <= this.truth.value),
-    );
+  async #giveUp(page: Page, debt: number): Promise<boolean> {
+    const remedy =
+      remedyOf(page, "cancel-order") ??
+      (debt <= this.truth.value ? remedyOf(page, "record-refund") : undefined);
     if (remedy === undefined) return false;
     assert.equal(remedy.order, this.truth.number, "the remedy acts on the order that has the goods");
     await this.truth.refund(remedy.kind === "cancel-order" ? "cancel" : debt);

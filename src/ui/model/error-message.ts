@@ -3,6 +3,7 @@
  * error is worded here from its reason and its facts, in the terms of the forms.
  */
 import { countWithNoun } from "../../protocol/process-events.ts";
+import { termLabels } from "./term-labels.ts";
 
 export interface ApiError {
   /** The HTTP status. */
@@ -14,9 +15,16 @@ export interface ApiError {
 
 /** The facts that the wordings use. Each reason has only some. */
 type Facts = Partial<
-  Record<"name" | "location" | "why" | "by" | "availableFrom" | "availableUntil", string> &
-    Record<"order" | "requested" | "available" | "held" | "committed", number>
+  Record<
+    "name" | "location" | "why" | "by" | "availableFrom" | "availableUntil" | "field" | "obstacle",
+    string
+  > &
+    Record<
+      "order" | "requested" | "available" | "held" | "committed" | "minimum" | "maximum" | "availableMinor",
+      number
+    >
 >;
+type Money = (minor: number) => string;
 
 const unknownOutcomeMessage = "It is not known whether this was done. Try again: it will not be done twice.";
 export const apiKeyRefusedMessage =
@@ -39,10 +47,46 @@ function missingUnitsText(facts: Facts): string | undefined {
     .join(" ");
 }
 
+const fieldLabels: Readonly<Record<string, string>> = {
+  refundMinor: "The refund",
+  priceMinor: "The price",
+  quantity: "The number of units",
+  units: "The number of units",
+  delta: "The number of units",
+  onHand: "The number of units",
+  ...Object.fromEntries(Object.entries(termLabels).map(([name, { label }]) => [name, `“${label}”`])),
+};
+
+/** Words a number that is out of its range. `field` is a path such as `lines[0].quantity`. */
+function rangeText({ field, minimum = 0, maximum = 0 }: Facts, money: Money | undefined): string | undefined {
+  const name = field?.split(".").at(-1);
+  const isAmount = name?.endsWith("Minor");
+  const format = isAmount ? money : (limit: number) => limit.toLocaleString("en");
+  if (name === undefined || format === undefined) return undefined;
+  const label = fieldLabels[name] ?? (isAmount ? "An amount" : "A number");
+  const range =
+    maximum === Number.MAX_SAFE_INTEGER
+      ? `at least ${format(minimum)}`
+      : `from ${format(minimum)} to ${format(maximum)}`;
+  return `${label} must be ${isAmount ? "" : "a whole number, "}${range}.`;
+}
+
 const localTime = (word: string, time: string | undefined): string =>
   time === undefined ? "" : ` ${word} ${new Date(time).toLocaleString()}`;
 
-const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => string | undefined)>> = {
+const wordingsByReason: Readonly<
+  Record<string, string | ((facts: Facts, money?: Money) => string | undefined)>
+> = {
+  malformed: rangeText,
+  "period-reversed": "The sale would end before it begins. Correct one of its two times.",
+  "payment-not-applicable": ({ obstacle, availableMinor }, money) =>
+    ({
+      "exceeds-charge": `The payment is more than this order can take${money && availableMinor !== undefined ? `, which is ${money(availableMinor)}` : ""}. If it paid several orders, enter each order's share on that order.`,
+      "has-movements":
+        "This order has money that was entered with “Record money”, so enter further money there.",
+    })[obstacle ?? ""],
+  "order-erased":
+    "This order's customer was erased, so it can store no payment's id. Take the money in cash or by bank transfer, or settle by hand.",
   unavailable: `${busyMessage} If Bazaar is being upgraded, try again once that is finished.`,
   "too-many-requests": busyMessage,
   "outcome-unknown": unknownOutcomeMessage,
@@ -80,8 +124,9 @@ const wordingsByReason: Readonly<Record<string, string | ((facts: Facts) => stri
   "webhook-not-found": "There is no such webhook.",
 };
 
-export function userFacingErrorMessage(error: ApiError): string {
+/** With `money`, the message can name amounts in the shop's currency. */
+export function userFacingErrorMessage(error: ApiError, money?: Money): string {
   const wording = wordingsByReason[error.reason ?? ""];
-  const worded = typeof wording === "function" ? wording(error as Facts) : wording;
+  const worded = typeof wording === "function" ? wording(error as Facts, money) : wording;
   return worded ?? error.plainMessage ?? error.message;
 }

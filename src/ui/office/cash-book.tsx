@@ -20,6 +20,7 @@ type Row = Api["CashBookRow"];
 type Money = (minor: number) => string;
 
 const rowsPerPage = 1_000;
+const refreshMs = 15_000;
 
 const kindLabels: Readonly<Record<Row["kind"], string>> = {
   payment: "Payment",
@@ -27,6 +28,13 @@ const kindLabels: Readonly<Record<Row["kind"], string>> = {
   refund: "Refund",
   correction: "Correction",
   settlement: "Settled by hand",
+};
+
+const accountLabels: Readonly<Record<NonNullable<Row["method"]>, string>> = {
+  cash: "Cash",
+  bank: "Bank",
+  chargeback: "Chargeback",
+  unspecified: "No method",
 };
 
 const withDetails = (text: ComponentChildren, ...details: (string | undefined)[]): ComponentChildren => [
@@ -52,15 +60,19 @@ function debtText({ settled, note }: Row, money: Money): ComponentChildren {
 function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole: boolean }): JSX.Element {
   const { rows, isWhole } = props;
   const { money } = useOffice();
-  const total = (pick: (minor: number) => number): string =>
-    money(rows.reduce((sum, { amountMinor = 0 }) => sum + pick(amountMinor), 0));
+  const total = (isCounted: (row: Row) => boolean, sign = 1): string =>
+    money(rows.filter(isCounted).reduce((sum, { amountMinor = 0 }) => sum + sign * amountMinor, 0));
+  const totalsByMethod = Object.entries(accountLabels).map(([method, label]) => {
+    const isOwn = (row: Row): boolean => row.method === method;
+    return [label, (method === "cash" || method === "bank" || rows.some(isOwn)) && total(isOwn)] as const;
+  });
   const table = (label: string, shown: readonly Row[], ...own: readonly Column<Row>[]) => (
     <Section title={label}>
       <DataTable<Row>
         label={label}
         rows={shown}
         empty={isWhole ? "None was entered on these days." : "This page has none."}
-        keyOf={({ position }) => position}
+        keyOf={({ position, method }) => `${position} ${method}`}
         columns={[
           ["Entered", ({ at }) => formatDateTime(at)],
           ["Order", ({ order }) => orderLink(order), "unbroken"],
@@ -81,9 +93,10 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
         <DescriptionList
           kind="figures"
           pairs={[
-            ["In", total((minor) => Math.max(0, minor))],
-            ["Out", total((minor) => Math.max(0, -minor))],
-            ["Net", total((minor) => minor)],
+            ...totalsByMethod,
+            ["In", total(({ amountMinor = 0 }) => amountMinor > 0)],
+            ["Out", total(({ amountMinor = 0 }) => amountMinor < 0, -1)],
+            ["Net", total(() => true)],
           ]}
         />
       </div>
@@ -95,6 +108,7 @@ function CashBookTables(props: { readonly rows: readonly Row[]; readonly isWhole
           ({ kind, reference, note }) =>
             withDetails(<span class="unbroken">{kindLabels[kind]}</span>, reference, note),
         ],
+        ["Method", ({ method }) => method && accountLabels[method]],
         ["Amount", ({ amountMinor = 0 }) => money(amountMinor), "number"],
       )}
       {settlements.length > 0 &&
@@ -110,6 +124,7 @@ export function CashBookScreen(): JSX.Element {
   const list = useApiList<Row>(
     (next) => withQuery(path, { ...period, limit: rowsPerPage, after: next ?? query.get("after") }),
     rowsPerPage,
+    refreshMs,
   );
   return (
     <div class="stack">
@@ -120,19 +135,20 @@ export function CashBookScreen(): JSX.Element {
           path={withQuery(path, { ...localCsv, ...period })}
         />
       </Heading>
-      <PeriodChooser path="/cash" />
-      <WhenLoaded loaded={list}>
-        {({ rows, next }) => (
-          <>
-            <CashBookTables rows={rows} isWhole={next === undefined && !query.has("after")} />
-            <Pager path="/cash" cursor="after" next={next} />
-          </>
-        )}
-      </WhenLoaded>
+      <PeriodChooser path="/cash">
+        <WhenLoaded loaded={list}>
+          {({ rows, next }) => (
+            <>
+              <CashBookTables rows={rows} isWhole={next === undefined && !query.has("after")} />
+              <Pager path="/cash" cursor="after" next={next} />
+            </>
+          )}
+        </WhenLoaded>
+      </PeriodChooser>
       <p class="muted">
-        The cash book has what was recorded as paid in another way: cash, bank transfers and chargebacks. Each
-        row has the time at which it was entered, because the day on which the money moved is not recorded. An
-        order has no row until somebody records such a payment or refund.
+        The cash book has the money that did not go through your payment provider. Each row has the time at
+        which it was entered, because the day on which the money moved is not recorded. An order has no row
+        until somebody records such a payment or refund.
       </p>
     </div>
   );

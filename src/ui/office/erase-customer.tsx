@@ -6,11 +6,13 @@ import type { JSX } from "preact";
 import { plural } from "../shared/format.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
-import { type Api, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, type Reply, SavedEarlierError, useApiList, useOffice, withQuery } from "./office.ts";
 import { WhenLoaded } from "./pieces.tsx";
 import { UnsettledWarning } from "./unsettled.tsx";
 
 const listedOrdersMax = 20;
+const searchedOrdersMax = 500;
+const alsoPrefix = "also:";
 
 function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Element {
   const filter = { customer, fulfillment: "unfulfilled,partial", limit: listedOrdersMax };
@@ -35,6 +37,28 @@ function UnshippedWarning({ customer }: { readonly customer: string }): JSX.Elem
   );
 }
 
+/** Names are case-sensitive, so another spelling may be the same person, or somebody else. */
+function OtherSpellings({ customer }: { readonly customer: string }): JSX.Element {
+  const found = useApiList<Api["Order"]>(
+    (before) => withQuery("orders", { q: customer, before }),
+    searchedOrdersMax,
+  );
+  const isOther = (name: string): boolean =>
+    name !== customer && name.toLowerCase() === customer.toLowerCase();
+  return (
+    <WhenLoaded loaded={found}>
+      {({ rows, next }) => [
+        [...new Set(rows.map((order) => order.customer ?? ""))]
+          .filter(isOther)
+          .map((name) => (
+            <Field key={name} label={`Also erase “${name}”`} name={alsoPrefix + name} type="checkbox" />
+          )),
+        next !== undefined && <p>Older orders are not searched for other spellings.</p>,
+      ]}
+    </WhenLoaded>
+  );
+}
+
 const ForceField = (): JSX.Element => (
   <Field label="Erase even if an order is not shipped, or a refund is unpaid" name="force" type="checkbox" />
 );
@@ -42,17 +66,26 @@ const ForceField = (): JSX.Element => (
 export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.Element {
   const { customer, number, fulfillment = "fulfilled" } = order;
   const { request } = useOffice();
+  // A retry begins with the first step again, whichever step has lost its reply.
+  const forget = (body: object): Promise<Reply<{ orders: number; next?: string }>> =>
+    request<{ orders: number; next?: string }>("POST", "customers/forget", body).catch((error: unknown) =>
+      error instanceof SavedEarlierError ? forget(body) : Promise.reject(error),
+    );
   const erase = async (values: FormValues): Promise<string> => {
-    let [orders, after]: [number, string | undefined] = [0, undefined];
-    do {
-      const body: object = {
-        ...(customer === undefined ? { order: number } : { customer }),
-        after,
-        force: Boolean(values.force),
-      };
-      const { data } = await request<{ orders: number; next?: string }>("POST", "customers/forget", body);
-      [orders, after] = [orders + data.orders, data.next];
-    } while (after !== undefined);
+    const others = Object.keys(values).filter((name) => name.startsWith(alsoPrefix) && values[name]);
+    // The page's own customer goes last, because after a refusal the dialog must still be there to try again.
+    const subjects = [
+      ...others.map((name) => ({ customer: name.slice(alsoPrefix.length) })),
+      customer === undefined ? { order: number } : { customer },
+    ];
+    let orders = 0;
+    for (const subject of subjects) {
+      let after: string | undefined;
+      do {
+        const { data } = await forget({ ...subject, after, force: Boolean(values.force) });
+        [orders, after] = [orders + data.orders, data.next];
+      } while (after !== undefined);
+    }
     return `${customer === undefined ? "Personal data" : "The customer"} is erased from ${plural(orders, "order")}.`;
   };
   if (customer === undefined)
@@ -79,6 +112,7 @@ export function EraseCustomer({ order }: { readonly order: Api["Order"] }): JSX.
         of theirs, and from their holds. Their offers from waiting lists end. The orders and their sums stay.
         This cannot be undone.
       </p>
+      <OtherSpellings customer={customer} />
       <UnshippedWarning customer={customer} />
       <UnsettledWarning customer={customer} />
       <ForceField />

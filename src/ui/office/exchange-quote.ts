@@ -11,7 +11,7 @@ import {
   sum,
 } from "../../market/money/allocation/line-shares.ts";
 import { paymentParts, taxesOf, taxKey } from "../../market/money/allocation/payment-parts.ts";
-import type { FormValues } from "./form-values.ts";
+import { type FormValues, paymentFromForm } from "./form-values.ts";
 import { type Api, type Office, type Order, type SendRequest, withQuery } from "./office.ts";
 import {
   type CarriedAmounts,
@@ -195,7 +195,7 @@ export async function previewExchange(
       return: asked.lines,
       ...newOrder,
       differenceMinor,
-      ...(values.paid === "elsewhere" && { paidElsewhere: true }),
+      ...paymentFromForm(values),
     },
     order,
     shown: { credit, purchase },

@@ -1,23 +1,24 @@
 /** The dialog that exchanges units of an order for other items. It shows the price difference before saving. */
 import type { JSX } from "preact";
 import { useAsyncData } from "../shared/market-data.ts";
-import { balanceAfterExchange, handOverProblem, previewSentence } from "./balance-preview.ts";
 import { previewExchange, proposeTaxes, readBoughtLines, returnedAmounts } from "./exchange-quote.ts";
 import type { FormValues } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
+import { unstatedOrder } from "./money-needs.ts";
+import { MovementReferenceField } from "./movement-dialog.tsx";
 import { type Api, type OrderProps, useApiGet, useOffice } from "./office.ts";
-import { sharedPaymentWarning, stateNewPayment, wayLabels } from "./payment.tsx";
+import { sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
 import { originsOf, toPricedLines } from "./refund-preview.ts";
 import { ReturnFields, returnedLines, returnRequestBody } from "./returns.tsx";
-import { Afterwards, prepare, RefundSummary } from "./review.tsx";
+import { checkHandOver, prepare, RefundSummary, readBalanceSentence } from "./review.tsx";
 import { recordedTaxes } from "./tax-rates.ts";
 
 const differenceOptions = Object.entries({
   "": "Choose …",
   ...wayLabels,
   unstated: "my shop's program collects it",
-});
+}).filter(([way]) => way !== "elsewhere");
 
 function NewUnitsFields({ order }: OrderProps): JSX.Element {
   const { request, caller } = useOffice();
@@ -57,6 +58,7 @@ function NewUnitsFields({ order }: OrderProps): JSX.Element {
       {values.paid === "provider" && (
         <Field label="Payment's id" name="reference" hint="If the new items cost more" />
       )}
+      <MovementReferenceField method={values.paid} />
       <Field label="Another customer" name="customer" hint="Only if the new items are for somebody else" />
       {values.customer && values.customer !== order.customer && (
         <Field label="Address" name="address" type="lines" />
@@ -82,12 +84,9 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       "GET",
       `orders/${order.number}/purchase`,
     );
-    const problem =
-      body.paidElsewhere && handOverProblem(purchase, { kind: "exchange", amountMinor: -difference }, money);
-    if (problem) throw new Error(problem);
-    const way = (values.paid || "unstated") as keyof typeof wayLabels;
+    const method = body.paid === "elsewhere" && wayLabels[values.paid as keyof typeof wayLabels];
+    if (method && difference < 0) checkHandOver(purchase.balance, money);
     const sharing = await sharedPaymentWarning(office, values.reference, order.number);
-    const balance = sharing ? undefined : balanceAfterExchange(purchase, difference, way);
     const ending = [
       ["Credit for the returned units", 0 - shown.credit.refundMinor],
       ["Difference", difference, "total"],
@@ -97,10 +96,7 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
         <>
           <RefundSummary shown={shown.credit} result="Credit" />
           <PurchaseSummary {...shown.purchase} ending={ending} />
-          {body.paidElsewhere && (
-            <p>This records that the whole difference has changed hands, in cash or by bank transfer.</p>
-          )}
-          <Afterwards sentence={previewSentence(balance, office)} />
+          {method && <p>This records that the whole difference changes hands {method}.</p>}
           {sharing}
           {offer && <p>This uses the customer's offer from the waiting list.</p>}
           {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
@@ -109,15 +105,14 @@ export function ExchangeDialog({ order }: OrderProps): JSX.Element {
       ),
       async run() {
         const placed = await save();
-        const isUnpaid = difference > 0 && values.paid === "unpaid";
-        const owed = await stateNewPayment(office, placed, isUnpaid ? "unpaid" : undefined);
+        const owed = await readBalanceSentence(office, placed.number);
         go(`/orders/${placed.number}`);
         // The balance counts a difference in cash as paid already. Without one, the buyer may never have paid.
         const amount = money(-difference);
         const handOver =
-          body.paidElsewhere && difference < 0
-            ? balance
-              ? ` Pay the customer ${amount} yourself, unless you already have.`
+          method && difference < 0
+            ? unstatedOrder(purchase) === undefined
+              ? ` Pay the customer ${amount} ${method}, unless you already have.`
               : ` It is recorded that the customer got ${amount} from you.`
             : "";
         return `Exchanged for order #${placed.number}.${handOver} ${handOver && owed ? `Afterwards: ${owed}` : owed}`;

@@ -20,9 +20,24 @@ export const noteFromForm = ({ note }: FormValues): { readonly note?: string } =
 export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
 
-/** The forms for exchanges and for sell orders lack this field. */
-export const markFromForm = ({ paidElsewhere }: FormValues): { readonly paidElsewhere?: boolean } =>
-  paidElsewhere === undefined ? {} : { paidElsewhere: paidElsewhere === "on" };
+/** Describes the money that a request moves outside the provider. `method` may be another choice, which has none. */
+export const movementFromForm = (method: string | undefined, { movementReference }: FormValues) =>
+  method === "cash" || method === "bank" || method === "chargeback"
+    ? { movement: { method, ...(movementReference && { reference: movementReference }) } }
+    : {};
+
+/** The forms for exchanges and for sell orders lack the field `paidBack`. */
+export const markFromForm = (values: FormValues): { readonly paidElsewhere?: boolean } =>
+  values.paidBack === undefined
+    ? {}
+    : { paidElsewhere: values.paidBack !== "", ...movementFromForm(values.paidBack, values) };
+
+/** How a new order or an exchange's difference is paid. A payment at the provider is stated by its `reference` alone. */
+export function paymentFromForm(values: FormValues): { readonly paid?: "elsewhere" | "unpaid" } {
+  if (values.paid === "unpaid") return { paid: "unpaid" };
+  const described = movementFromForm(values.paid, values);
+  return described.movement ? { paid: "elsewhere", ...described } : {};
+}
 
 /** A row of `PickedItems`: the name of an item or a product, and its units. */
 export type Picked = Readonly<{ name: string; units: number }>;

@@ -4,6 +4,7 @@
 
 import type { ComponentChildren, JSX, TargetedEvent } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { userFacingErrorMessage } from "../model/error-message.ts";
 import { type FormValues, readFormValues } from "./form-values.ts";
 import { ItemPicker } from "./item-picker.tsx";
 import { type Api, RequestRefusedError, useOffice, withQuery } from "./office.ts";
@@ -87,10 +88,12 @@ export function FilterForm(props: {
   readonly submit?: string;
 }): JSX.Element {
   const { path, fields, submit = "Search" } = props;
-  const { go, query } = useOffice();
+  const { go, query, done } = useOffice();
   const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
     event.preventDefault();
     go(withQuery(path, readFormValues(event.currentTarget)));
+    // The same filters must show what is current too.
+    done("");
   };
   return (
     <form class="filters" key={`${query}`} onSubmit={onSubmit}>
@@ -169,7 +172,7 @@ const ignoreDoubleClick = (event: MouseEvent): void => void (event.detail > 1 &&
 
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const { label, title = label, submit = label, kind, preview, children, closed } = props;
-  const { done, beginAttempt } = useOffice();
+  const { done, beginAttempt, money } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<FormValues>({});
   const [isBusy, setBusy] = useState(false);
@@ -223,7 +226,11 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
       }
       const isOutdated = error instanceof RequestRefusedError && error.details.reason === "order-changed";
       const advice = isOutdated ? " This was not saved. Close the dialog to see the order as it is now." : "";
-      setFailure((error as Error).message + advice);
+      const message =
+        error instanceof RequestRefusedError
+          ? userFacingErrorMessage(error.details, money)
+          : (error as Error).message;
+      setFailure(message + advice);
     }
     setBusy(false);
   };

@@ -19,6 +19,8 @@ export interface FeedChange {
   readonly payment?: Pick<NonNullable<Api["Purchase"]["payments"]>[number], "paid"> & {
     readonly amountMinor?: number;
   };
+  readonly moved?: Readonly<{ amountMinor: number; correction?: boolean; formerMethod?: string }>;
+  readonly movement?: Readonly<{ method: "cash" | "bank" | "chargeback"; reference?: string }>;
   readonly item?: Api["Item"];
   readonly formerPriceMinor?: number;
   readonly counted?: boolean;

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import fc from "fast-check";
+import { testSeed } from "../../../scripts/test-seed.ts";
 import { createMarketApi } from "./market-requests.ts";
+import { SavedEarlierError } from "./office.ts";
 
 test("if a proxy answers a write request with its own error, the back office reports that the outcome is unknown", async (t) => {
   const statuses = [403, 408, 503];
@@ -38,4 +41,42 @@ test("the back office retries a write with the same idempotency key until the ou
     keys.map((key) => keys.indexOf(key)),
     [0, 0, 0, 0, 4, 5, 6, 7],
   );
+});
+
+test("a write that is edited after lost replies takes effect once, and tells which form of it did", async (t) => {
+  const fates = fc.constantFrom("answered", "request lost", "reply lost");
+  const tries = fc.array(fc.tuple(fc.constantFrom("ada", "ben", "sold out", "malformed"), fates));
+  const fetched = t.mock.method(globalThis, "fetch");
+  const property = fc.asyncProperty(tries, fc.infiniteStream(fates), async (drawn, laterFates) => {
+    const [bodiesByKey, saved] = [new Map<string, string>(), [] as string[]];
+    const refuse = (code: number, reason: string) =>
+      Response.json({ error: { code, reason, message: reason } }, { status: code });
+    const answer = (key: string, name: string): Response => {
+      if (name === "malformed") return refuse(400, "malformed");
+      if ((bodiesByKey.get(key) ?? name) !== name) return refuse(422, "idempotency-key-reused");
+      if (!bodiesByKey.has(key) && name !== "sold out") saved.push(name);
+      bodiesByKey.set(key, name);
+      return name === "sold out" ? refuse(409, "insufficient-stock") : Response.json({ data: name });
+    };
+    let nextFate: () => string;
+    fetched.mock.mockImplementation(async (_, init) => {
+      const [fate, key] = [nextFate(), new Headers(init?.headers).get("idempotency-key")];
+      const reply = fate !== "request lost" && answer(`${key}`, JSON.parse(`${init?.body}`).name);
+      if (!reply || fate === "reply lost") throw new TypeError("Failed to fetch");
+      return reply;
+    });
+    const { request, beginAttempt } = createMarketApi("/", "secret");
+    beginAttempt();
+    for (const [name, fate] of [...drawn, ["eve", undefined] as const]) {
+      const first = [fate];
+      nextFate = () => (fate === undefined ? "answered" : (first.pop() ?? laterFates.next().value));
+      const told = await request("POST", "orders", { name }).then(
+        ({ data }) => data,
+        (error: unknown) => (error instanceof SavedEarlierError ? error.data : undefined),
+      );
+      if (told !== undefined) return assert.deepEqual(saved, [told]);
+    }
+    assert.fail("a valid write that gets every answer is saved");
+  });
+  await fc.assert(property, { seed: testSeed, numRuns: 300 });
 });

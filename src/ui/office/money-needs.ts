@@ -4,6 +4,7 @@
  * money-remedies.ts has the remedies' requests.
  */
 import { present, unreachable } from "../../lib/assert.ts";
+import { formatDateTime } from "./days.ts";
 import type { Api, Office, Order } from "./office.ts";
 import { netPayment, type RefundRow, refundRows, returnedUnitsOfLine } from "./refund-preview.ts";
 
@@ -12,9 +13,7 @@ type Need = NonNullable<Purchase["need"]>;
 type Money = Office["money"];
 
 const remedyLabels = {
-  "record-payment": "Record payment",
-  "pay-another-way": "Pay another way",
-  chargeback: "A chargeback paid it",
+  "record-money": "Record money",
   "check-again": "Check again",
   "mark-refunded": "Mark as refunded",
   settle: "Settle by hand",
@@ -60,19 +59,27 @@ export function unpaidOf({ payments = [] }: Purchase, order: number): number | "
 }
 
 /** The part of a purchase that its balance's sentence depends on. */
-type BalanceFacts = { readonly [Key in "balance" | "payments" | "cardRefunds"]?: Purchase[Key] | undefined };
+type BalanceFacts = {
+  readonly [Key in "balance" | "payments" | "cardRefunds" | "providerRefundedMinor"]?:
+    | Purchase[Key]
+    | undefined;
+};
 
-const refundWhatIsMissing = ({ cardRefunds }: BalanceFacts): string =>
-  `refund what is missing ${cardRefunds === "staff" ? "yourself" : "only if no payout program runs"}.`;
-
-export const noRefundsDue =
-  "Your provider should have refunded nothing. If it has made a refund, collect the excess";
-
-function withProviderRefunds(sentence: string, facts: BalanceFacts, money: Money): string {
-  const { balance } = facts;
-  if (balance?.providerRefundsMinor === undefined) return sentence;
-  if (balance.providerRefundsMinor === 0) return `${sentence} ${noRefundsDue} and settle by hand.`.trim();
-  return `${sentence} Refunds at your provider should total ${money(balance.providerRefundsMinor)}, which Bazaar cannot see; ${refundWhatIsMissing(facts)} If they total more, collect the excess and settle by hand.`.trim();
+/** What is open at the provider. It always names the total, because a restore forgets which refunds were made. */
+function providerSentence(
+  { balance, cardRefunds, providerRefundedMinor: madeMinor }: BalanceFacts,
+  money: Money,
+): string {
+  const totalMinor = balance?.providerRefundsMinor;
+  if (totalMinor === undefined || totalMinor === madeMinor) return "";
+  const total = `at your provider should total ${money(totalMinor)}`;
+  if (madeMinor !== undefined && madeMinor > totalMinor)
+    return `Refunds ${total}, but ${money(madeMinor)} were made, which is ${money(madeMinor - totalMinor)} too much.`;
+  const due = madeMinor
+    ? `${money(totalMinor - madeMinor)} is due; with the ${money(madeMinor)} already made, refunds ${total}.`
+    : `Refunds ${total}.`;
+  if (cardRefunds === undefined || totalMinor === 0) return `${due} Check that at your provider.`;
+  return `${due} ${cardRefunds === "staff" ? "Refund what is missing there." : "Leave that to your payout program."}`;
 }
 
 /** Says who owes whom how much. It is empty if the market has sent no balance. */
@@ -80,56 +87,59 @@ export function balanceSentence(facts: BalanceFacts, money: Money): string {
   const { balance, payments = [] } = facts;
   if (balance === undefined) return "";
   const { owedBy, amountMinor = 0, providerRefundsMinor } = balance;
-  const unstated = unstatedOrder({ payments });
+  const [unstated, atProvider] = [unstatedOrder({ payments }), providerSentence(facts, money)];
   if (owedBy === "unknown" && unstated !== undefined)
     return providerRefundsMinor === undefined
       ? `It is not recorded how #${unstated} was paid.`
-      : `It is not recorded how this was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded. Then ${refundWhatIsMissing(facts)}`;
+      : `It is not recorded how #${unstated} was paid; if it was paid, ${money(providerRefundsMinor)} in all is to be refunded.`;
   const sentences = {
     nobody: "Nothing is owed.",
     buyer: `The buyer owes ${money(amountMinor)}.`,
     shop: `You owe the buyer ${money(amountMinor)}.`,
-    unknown: providerRefundsMinor === undefined ? "It is not known who owes what." : "",
+    unknown:
+      providerRefundsMinor === undefined
+        ? "It is not known who owes what."
+        : atProvider
+          ? ""
+          : "Nothing is owed.",
   };
-  return withProviderRefunds(sentences[owedBy], facts, money);
+  return `${sentences[owedBy]} ${atProvider}`.trim();
 }
 
 function buyerDebtRow(purchase: Purchase, amount: string, orders: readonly Order[]): Row {
   if (!purchase.payments?.some(({ unpaidMinor }) => unpaidMinor))
     return [
       `The buyer owes ${amount}, which ${usesProvider(purchase) ? "the provider refunded in excess or never received" : "was refunded in excess"}.`,
+      "record-money",
       "record-refund",
       "correct-refund",
-      "edit-payment",
-      "settle",
     ];
-  const row: Row = [`The buyer owes ${amount}.`, "record-payment", "cancel-order"];
+  const row: Row = [`The buyer owes ${amount}.`, "record-money", "cancel-order"];
   // A refund that is wrongly marked as paid elsewhere raises the debt.
   return orders.some(({ paidElsewhereMinor }) => paidElsewhereMinor) ? [...row, "correct-refund"] : row;
 }
 
-/** Why the provider has not made a transfer that it has the money for, according to a current outcome. */
-export function transferProblem({ payout }: Purchase): "failed" | "refused" | undefined {
-  if (!payout?.current || payout.reason !== undefined) return undefined;
-  return payout.outcome === "failed" || payout.outcome === "refused" ? payout.outcome : undefined;
-}
+/** Whether a current outcome says that the provider has not made a transfer that it has the money for. */
+const hasFailedTransfer = ({ payout }: Purchase): boolean =>
+  !!payout?.current && payout.reason === undefined && ["failed", "refused"].includes(payout.outcome);
 
-function shopDebtRow(purchase: Purchase, amount: string): Row {
-  const problem = transferProblem(purchase);
-  if (problem === undefined)
-    return [
-      `You owe the buyer ${amount}${usesProvider(purchase) ? ", which the provider cannot refund" : ""}.`,
-      "pay-another-way",
-      "edit-payment",
-    ];
-  const cause = problem === "failed" ? "after a failed transfer" : "that the provider refused";
-  return [
-    `You owe the buyer ${amount} ${cause}, unless a chargeback has paid it.`,
-    "chargeback",
-    "pay-another-way",
-    "check-again",
-  ];
-}
+/** A refund in the dashboard changes nothing in the market, so it may not have woken the program. */
+export const transferCaution = (purchase: Purchase): string | undefined =>
+  purchase.payout && hasFailedTransfer(purchase)
+    ? `The failure was reported on ${formatDateTime(purchase.payout.at)}, so look at your provider first. If it was refunded since, use “Check again” instead. While a dispute is open, wait. If you have lost one, record a chargeback.`
+    : undefined;
+
+const shopDebtRow = (purchase: Purchase, amount: string): Row =>
+  hasFailedTransfer(purchase)
+    ? [
+        `You owe the buyer ${amount} after a failed transfer, unless a chargeback has paid it.`,
+        "record-money",
+        "check-again",
+      ]
+    : [
+        `You owe the buyer ${amount}${usesProvider(purchase) ? ", which the provider cannot refund" : ""}.`,
+        "record-money",
+      ];
 
 /** A program reports only that it cannot read the payments, so all ids are named unless one is missing. */
 function noPaymentRow(purchase: Purchase, amount: string | false): Row {
@@ -139,7 +149,7 @@ function noPaymentRow(purchase: Purchase, amount: string | false): Row {
       ? `payment of #${unreferencedOrders.join(", #")} is unknown`
       : `provider does not know payment “${references.join("” or “")}”`;
   return [
-    amount ? `You may owe up to ${amount}, because the ${cause}.` : `The ${cause}.`,
+    amount ? `Up to ${amount} is in doubt, because the ${cause}.` : `The ${cause}.`,
     hasErasedPayment(purchase) ? "settle" : "edit-payment",
   ];
 }
@@ -149,25 +159,6 @@ const sharedRow = ({ sharedWith = [] }: Purchase, effect: string): Row => [
   "edit-payment",
   "open-order",
 ];
-
-/** A settlement by hand covers all that came before it, so only later refunds and orders are named. */
-function reopenedRow(
-  refundsMinor: number,
-  { settledByHand }: Purchase,
-  money: Money,
-  orders: readonly Order[],
-): Row {
-  const change =
-    refundsMinor > 0
-      ? `Refunds of ${money(refundsMinor)} were recorded since you settled this by hand. No program pays them, so pay them yourself.`
-      : "This has changed since you settled it by hand.";
-  const charges = orders.flatMap(({ number, at, paid, exchange }) =>
-    paid === "unpaid" && exchange && settledByHand && at > settledByHand.at
-      ? `Collect ${money(exchange.differenceMinor)} for #${number}.`
-      : [],
-  );
-  return [[change, ...charges].join(" "), "settle"];
-}
 
 /** The row for a need while the balance names no debt. */
 function needRow(
@@ -179,20 +170,20 @@ function needRow(
   const [amount, unstated] = [money(amountMinor), unstatedOrder(purchase)];
   switch (reason) {
     case "shortfall":
-      return unstated === undefined
-        ? [`The provider lacks ${amount}, and it is not known who owes it.`, "edit-payment", "settle"]
-        : [
-            `The provider lacks ${amount}, and it is not recorded how #${unstated} was paid. If your shop's program collects it, wait.`,
-            "edit-payment",
-          ];
     case "failed":
     case "refused":
     case "exceeds-payments":
-      return [
-        `You may owe ${amount}, so check what the buyer has paid and got back.`,
-        "edit-payment",
-        "settle",
-      ];
+    case "former-payment":
+      return reason === "shortfall" && unstated !== undefined
+        ? [
+            `The provider lacks ${amount}, and it is not recorded how #${unstated} was paid. If your shop's program collects it, wait.`,
+            "edit-payment",
+          ]
+        : [
+            `${amount} is in doubt, so check what the buyer has paid and got back${reason === "former-payment" ? ", also on a former payment" : ""}.`,
+            "edit-payment",
+            "settle",
+          ];
     case "surplus":
       return [
         `The provider holds ${amount} too much: refund it there, or correct the payment.`,
@@ -200,9 +191,15 @@ function needRow(
         "check-again",
       ];
     case "underpaid":
-      return [`The provider got less than was charged, so you may owe up to ${amount}.`, "edit-payment"];
+      return [
+        `The provider got less than is recorded, so refunds of up to ${amount} wait. Enter the amount that the card really paid.`,
+        "edit-payment",
+      ];
     case "shared":
-      return sharedRow(purchase, `Refunds of up to ${amount} wait`);
+      return sharedRow(
+        purchase,
+        amountMinor > 0 ? `Refunds of up to ${amount} wait` : "No refund will be paid out",
+      );
     case "no-payment":
       return noPaymentRow(purchase, amountMinor > 0 && amount);
     case "missing-order":
@@ -211,11 +208,17 @@ function needRow(
         "settle",
       ];
     case "reopened":
-      return reopenedRow(amountMinor, purchase, money, orders);
+      return [
+        `This has changed since you settled it by hand${amountMinor > 0 ? `, and no program pays its new refunds of ${amount}` : ""}. Record any money that changes hands, and then settle it again.`,
+        "record-money",
+        "settle",
+      ];
     case "late-failure":
-      return [`You may owe ${amount}, because a transfer failed after you settled this.`, "settle"];
-    case "former-payment":
-      return [`${amount} was refunded on a former payment, so check who got it.`, "edit-payment", "settle"];
+      return [
+        `You may owe ${amount}, because a transfer failed after you settled this.`,
+        "record-money",
+        "settle",
+      ];
     case "transferring":
       return hasErasedPayment(purchase)
         ? [
@@ -233,17 +236,17 @@ function needRow(
       ];
     }
     case "unconfirmed":
-      if (purchase.cardRefunds === "staff")
-        return unstated === undefined
-          ? [
-              `Refunds of ${amount} are not marked as made, and it is not known who owes what.`,
-              "edit-payment",
-              "settle",
-            ]
-          : [balanceSentence(purchase, money), "edit-payment"];
-      return purchase.balance?.providerRefundsMinor === undefined
-        ? [`No payout program has confirmed refunds of ${amount}.`, "check-again"]
-        : [balanceSentence(purchase, money), "check-again"];
+      if (unstated !== undefined) return [balanceSentence(purchase, money), "edit-payment"];
+      if (purchase.balance?.providerRefundsMinor === undefined)
+        return [
+          `Refunds of ${amount} are not confirmed, and it is not known who owes what.`,
+          "check-again",
+          "edit-payment",
+          "settle",
+        ];
+      return (purchase.providerRefundedMinor ?? 0) > purchase.balance.providerRefundsMinor
+        ? [balanceSentence(purchase, money), "record-money", "record-refund", "mark-refunded"]
+        : [balanceSentence(purchase, money), "mark-refunded", "check-again"];
     default:
       return unreachable(reason);
   }
@@ -260,28 +263,37 @@ const comparedReasons: readonly Need["reason"][] = [
   "former-payment",
 ];
 
-/** Whether staff make card refunds, and those are all that is open. Only then would a program report `settled`. */
-const awaitsStaffRefund = (purchase: Purchase): boolean =>
-  purchase.cardRefunds === "staff" &&
-  purchase.need !== undefined &&
-  purchase.need.reason !== "noted" &&
-  purchase.balance?.providerRefundsMinor !== undefined &&
-  unstatedOrder(purchase) === undefined &&
-  !hasErasedPayment(purchase);
+/** Staff compare with the provider, unless a program does. It cannot find a payment whose id is erased. */
+const staffMayCompare = (purchase: Purchase): boolean =>
+  purchase.cardRefunds !== "program" || hasErasedPayment(purchase);
 
 /** The row for a purchase whose balance names no debt. */
 function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
-  const { need, payout, payments = [], sharedWith = [], settledByHand } = purchase;
-  if (awaitsStaffRefund(purchase)) return [balanceSentence(purchase, money), "mark-refunded"];
+  const { need, payout, payments = [], providerBalanceMinor = -1 } = purchase;
   const isOutdated = need && payout?.current === false && comparedReasons.includes(need.reason);
-  if (isOutdated && purchase.cardRefunds === "staff")
-    return ["This changed after a payout program last checked it, so check at your provider.", "settle"];
+  const isUncheckable = need?.reason === "no-payment" && hasErasedPayment(purchase);
+  const isBalanceKnown =
+    purchase.balance?.providerRefundsMinor !== undefined && unstatedOrder(purchase) === undefined;
+  if (need && (isOutdated || isUncheckable) && isBalanceKnown)
+    return needRow({ ...need, reason: "unconfirmed" }, purchase, money, orders);
+  if (isOutdated && !staffMayCompare(purchase))
+    return [
+      "This changed after the payout program last checked it, so wait for its next check.",
+      "check-again",
+    ];
+  if ((isOutdated || isUncheckable) && providerBalanceMinor >= 0)
+    return [
+      `Check at your provider that its payments less its refunds come to ${money(providerBalanceMinor)}.`,
+      "mark-refunded",
+      "check-again",
+    ];
   if (isOutdated)
-    return hasErasedPayment(purchase)
-      ? ["No program can check this again, because the payment's id is erased.", "settle"]
-      : ["This changed after the payout program last checked it, so wait for its next check.", "check-again"];
+    return [
+      "This changed after its last check, so check what the buyer has paid and got back.",
+      "check-again",
+      "settle",
+    ];
   if (need) return needRow(need, purchase, money, orders);
-  if (sharedWith.length > 0 && !settledByHand) return sharedRow(purchase, "No refund will be paid out");
   const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
   if (doubtful === undefined) return undefined;
   const sentence = `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`;
@@ -291,21 +303,14 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
 }
 
 function rowFor(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
-  const { balance, providerBalanceMinor } = purchase;
-  if (balance?.amountMinor !== undefined) {
-    const debtRow = balance.owedBy === "buyer" ? buyerDebtRow : shopDebtRow;
-    const [sentence, ...remedies] = debtRow(purchase, money(balance.amountMinor), orders);
-    return [withProviderRefunds(sentence, purchase, money), ...remedies];
-  }
-  const row = doubtRow(purchase, money, orders);
-  if (!row?.includes("settle") || !hasErasedPayment(purchase) || providerBalanceMinor === undefined)
-    return row;
-  // After an erasure, staff must make the comparison that no program can.
-  const [sentence, ...remedies] = row;
-  return [
-    `${sentence} Payments less refunds at your provider should come to ${money(providerBalanceMinor)}; even out only a difference with the buyer.`,
-    ...remedies,
-  ];
+  const { owedBy, amountMinor } = purchase.balance ?? {};
+  if (amountMinor === undefined) return doubtRow(purchase, money, orders);
+  const [sentence, ...remedies] = (owedBy === "buyer" ? buyerDebtRow : shopDebtRow)(
+    purchase,
+    money(amountMinor),
+    orders,
+  );
+  return [`${sentence} ${providerSentence(purchase, money)}`.trim(), ...remedies];
 }
 
 const hasGoods = (order: Order): boolean =>
@@ -317,12 +322,20 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
   const { payments = [], sharedWith = [], settledByHand } = purchase;
   const first = present(purchase.orders[0], "the first order");
   switch (kind) {
-    case "check-again": {
-      if (purchase.cardRefunds === "staff") return undefined;
-      // It restates the first payment, which would reopen a settlement, and end a sharing with a dropped order.
-      const isStated = (payments[0]?.paid ?? "unstated") !== "unstated" && !hasErasedPayment(purchase);
-      return isStated && !settledByHand && sharedWith.length === 0 ? first : undefined;
-    }
+    case "check-again":
+      // It restates a payment, which would reopen a settlement, and end a sharing with a dropped order.
+      return purchase.cardRefunds === "staff" ||
+        hasErasedPayment(purchase) ||
+        settledByHand ||
+        sharedWith.length > 0
+        ? undefined
+        : payments.find(({ paid }) => paid === "provider")?.order;
+    case "mark-refunded":
+      return staffMayCompare(purchase) ? first : undefined;
+    case "record-money":
+      return payments.find(({ unpaidMinor }) => unpaidMinor)?.order ?? first;
+    case "remove-note":
+      return orders.find(({ payoutNote }) => payoutNote)?.number;
     case "edit-payment":
       return unstatedOrder(purchase) ?? payments.find(({ unpaidUnknown }) => unpaidUnknown)?.order ?? first;
     case "cancel-order":
@@ -338,11 +351,6 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
       )?.number;
     case "open-order":
       return sharedWith[0];
-    case "record-payment":
-    case "pay-another-way":
-    case "chargeback":
-    case "mark-refunded":
-    case "remove-note":
     case "settle":
       return first;
     default:
@@ -351,7 +359,7 @@ function targetOf(kind: RemedyKind, purchase: Purchase, orders: readonly Order[]
 }
 
 /** The refunds that the buyer is to get as money, oldest first. */
-export const standingRefunds = (order: Order): readonly RefundRow[] =>
+const standingRefunds = (order: Order): readonly RefundRow[] =>
   refundRows(order).filter((row) => row.refundMinor > 0 && !row.reversedAt && row.exchangedFor === undefined);
 
 /**

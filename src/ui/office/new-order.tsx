@@ -1,19 +1,12 @@
 /** The dialog in which staff enter an order by hand. It shows the amounts for review before placing the order. */
 import type { JSX } from "preact";
-import { previewSentence } from "./balance-preview.ts";
-import type { FormValues } from "./form-values.ts";
+import { type FormValues, paymentFromForm } from "./form-values.ts";
 import { DialogButton, Field, LocationField, type PreparedChange } from "./forms.tsx";
-import { type Api, type Office, type Order, useApiGet, useOffice } from "./office.ts";
-import { PaidFields, sharedPaymentWarning, stateNewPayment } from "./payment.tsx";
+import { type Api, type Office, type Order, SavedEarlierError, useApiGet, useOffice } from "./office.ts";
+import { PaidFields, sharedPaymentWarning, wayLabels } from "./payment.tsx";
 import { PurchaseFields, PurchaseSummary, useFormValues } from "./purchase-form.tsx";
-import {
-  computeAdjustments,
-  lookUpEnteredLines,
-  purchaseRequestBody,
-  purchaseTotalMinor,
-  stockWarnings,
-} from "./quote.ts";
-import { Afterwards, prepare } from "./review.tsx";
+import { computeAdjustments, lookUpEnteredLines, purchaseRequestBody, stockWarnings } from "./quote.ts";
+import { prepare, readBalanceSentence } from "./review.tsx";
 
 function CounterFields(): JSX.Element {
   const { takesGoods } = useFormValues();
@@ -45,28 +38,37 @@ export function NewOrderDialog(): JSX.Element {
     const { shown, save } = await prepare(office, async () => {
       const lines = await lookUpEnteredLines(request, values);
       const purchase = { lines, adjustments: computeAdjustments(lines, values, caller.decimals) };
-      const body = { ...purchaseRequestBody(purchase, values), ...(values.from && { from: [values.from] }) };
+      const body = {
+        ...purchaseRequestBody(purchase, values),
+        ...paymentFromForm(values),
+        ...(values.from && { from: [values.from] }),
+      };
       return { path: "orders", body, shown: purchase };
     });
     const warnings = await stockWarnings(request, shown.lines, values.from);
     const sharing = await sharedPaymentWarning(office, values.reference);
-    const amountMinor = values.paid === "unpaid" ? purchaseTotalMinor(shown) : 0;
-    const balance =
-      amountMinor > 0 ? ({ owedBy: "buyer", amountMinor } as const) : ({ owedBy: "nobody" } as const);
     return {
       summary: [
         <PurchaseSummary {...shown} />,
-        <Afterwards sentence={previewSentence(values.paid && !sharing ? balance : undefined, office)} />,
+        <p>
+          Paid: <strong>{wayLabels[values.paid as keyof typeof wayLabels]}</strong>
+        </p>,
         values.takesGoods && <p>The goods leave the stock now, and are not listed under “To ship”.</p>,
         warnings.map((text) => <p class="failure">{text}</p>),
         sharing,
       ],
       async run() {
-        const data = await save();
-        const owed = await stateNewPayment(office, data, values.reference ? undefined : values.paid);
+        const data = await save().catch((error: unknown) =>
+          error instanceof SavedEarlierError ? error : Promise.reject(error),
+        );
+        if (data instanceof SavedEarlierError) {
+          const { number } = data.data as Order;
+          go(`/orders/${number}`);
+          return `Your earlier attempt has placed order #${number}. Your later edits were not saved, and no handover was, so check the order.`;
+        }
         const goods = values.takesGoods ? await handOver(office, data, values.from) : "";
         go(`/orders/${data.number}`);
-        return `Order #${data.number} is placed.${goods} ${owed}`;
+        return `Order #${data.number} is placed.${goods} ${await readBalanceSentence(office, data.number)}`;
       },
     };
   };

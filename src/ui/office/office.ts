@@ -36,6 +36,18 @@ export class RequestRefusedError extends Error {
   }
 }
 
+/** A write was edited after a lost reply, and its earlier form turns out to be saved. `data` is the reply to that. */
+export class SavedEarlierError extends Error {
+  readonly data: unknown;
+
+  constructor(data: unknown) {
+    super(
+      "Your earlier attempt was saved after all, without your later edits. Close the dialog, and check it.",
+    );
+    this.data = data;
+  }
+}
+
 /**
  * Sends an API request. `path` is relative to `/api/-/`. `body` is sent as JSON unless it is a `Blob`. A CSV export is
  * returned as a `Blob`. Rejects with `RequestRefusedError`.
@@ -46,8 +58,8 @@ export interface MarketApi {
   readonly request: SendRequest;
   /**
    * Call this when a dialog opens, to make its retries safe. A write with an unknown outcome is then repeated with the
-   * same idempotency key. Call the returned function when the dialog closes: after that, an identical request counts as
-   * a new write.
+   * same idempotency key, even if it was edited. Call the returned function when the dialog closes: after that, an
+   * identical request counts as a new write.
    */
   beginAttempt(): () => void;
 }

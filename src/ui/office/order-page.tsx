@@ -10,11 +10,12 @@ import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { adviceFor } from "./money-needs.ts";
-import { chargeOf } from "./money-remedies.ts";
+import { chargeOf, methodLabels } from "./money-remedies.ts";
+import type { PurchaseProps } from "./movement-dialog.tsx";
 import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
 import { AddressDialog, OrderNotes } from "./order-notes.tsx";
-import { PaymentSection, type PurchaseProps, wayLabels } from "./payment.tsx";
+import { PaymentSection, wayLabels } from "./payment.tsx";
 import {
   actorText,
   Badge,
@@ -151,14 +152,44 @@ const historyLabelsByKind: Readonly<Record<string, string>> = {
   "order-refunded": "Refund without a return",
   "refund-reversed": "Refund reversed",
   "order-changed": "Notes changed",
-  "payment-changed": "Payment edited",
+  "payout-recorded": "Refunds at the provider confirmed as made",
   "purchase-settled": "Settled by hand",
 };
 
-function historyEventText(
-  order: Order,
-  { kind, returned, refund, reversal, order: placed }: FeedChange,
-): string {
+/** Whether the statement that a change replaces named a payment. An exchange's reference may be a copy of the old one. */
+function wasPaidBefore(history: readonly FeedChange[], change: FeedChange): boolean {
+  const earlier = history.slice(0, history.indexOf(change)).map(withOriginalChangeFields);
+  const { order } = earlier.find(({ kind }) => kind === "order-placed") ?? {};
+  const placedAs = order?.paid ?? (order?.reference && !order.exchange ? "provider" : undefined);
+  const paid = earlier.findLast(({ payment }) => payment)?.payment?.paid ?? placedAs;
+  return paid === "provider" || paid === "elsewhere";
+}
+
+/** The amount of a movement that stands alone, and the method and reference of any. */
+function renderMovement(change: FeedChange, money: Office["money"]): JSX.Element | undefined {
+  const { moved, movement } = withOriginalChangeFields(change);
+  const texts = [
+    moved && money(moved.amountMinor),
+    movement && methodLabels[movement.method],
+    movement?.reference,
+  ];
+  return (moved ?? movement) && <small>{texts.filter(Boolean).join(", ")}</small>;
+}
+
+function historyEventText(order: Order, history: readonly FeedChange[], change: FeedChange): string {
+  const {
+    kind,
+    returned,
+    refund,
+    reversal,
+    moved,
+    payment,
+    order: placed,
+  } = withOriginalChangeFields(change);
+  if (moved?.correction || moved?.formerMethod)
+    return moved.correction ? "Entry taken back" : "Method corrected";
+  if (moved) return moved.amountMinor > 0 ? "Money came in" : "Money went out";
+  if (payment) return wasPaidBefore(history, change) ? "Payment edited" : "Payment recorded";
   if (reversal?.correctedBy) return `Refund ${reversal.refundId} withdrawn`;
   if (refund?.corrects) return `Refund ${refund.corrects} corrected`;
   if (refund?.freedBy) return "More refunded for returned or cancelled units";
@@ -243,9 +274,10 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                       [
                         "Activity",
                         (change) => [
-                          historyEventText(order, withOriginalChangeFields(change)),
+                          historyEventText(order, rows, change),
                           renderRefund(order, change, money),
                           renderPayment(order, rows, change, money),
+                          renderMovement(change, money),
                         ],
                       ],
                       ["Date", ({ at }) => formatDateTime(at)],

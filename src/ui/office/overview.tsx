@@ -160,36 +160,37 @@ export function OverviewScreen(): JSX.Element {
         {exportButton("Export payments and refunds", "payments", { payments: "true", breakdown: "parts" })}
       </Heading>
       {may("admin") && <WebhookWarning />}
-      <PeriodChooser path="/" />
-      <WhenLoaded loaded={report}>
-        {(data) => (
-          <>
-            <div class="columns sums" key={from + to}>
-              {data.total.netMinor !== undefined &&
-                chart(data, "Net payments", (sums) => sums.netMinor ?? 0, money)}
-              {data.total.taxes && chart(data, "Net sales", netSales, money)}
-              {chart(data, "Orders", ({ orders }) => orders)}
-              {chart(data, "Units", ({ units }) => units)}
-            </div>
-            <UnpaidLine total={data.total} />
-            <p class="muted">
-              Net sales are the net payments without tax, so they include shipping and fees. Both count a
-              refund on its own day, in {timeZone}, and never change afterwards. A later cancellation or
-              return does lower orders, units, best sellers and the export's column “revenue”, which is{" "}
-              {money(data.total.revenueMinor)} for goods before discounts.{" "}
-              <Link to={withQuery("/orders", { from, to })}>List these orders</Link>
-            </p>
-            <div class="columns books">
-              {data.total.netMinor !== undefined && (
-                <Section title="Payments and refunds on these days">
-                  <Receipt rows={periodReceipt(data.total)} />
-                </Section>
-              )}
-              {data.total.taxes && <TaxTable taxes={data.total.taxes} exportButton={exportTaxes} />}
-            </div>
-          </>
-        )}
-      </WhenLoaded>
+      <PeriodChooser path="/">
+        <WhenLoaded loaded={report}>
+          {(data) => (
+            <>
+              <div class="columns sums" key={from + to}>
+                {data.total.netMinor !== undefined &&
+                  chart(data, "Net payments", (sums) => sums.netMinor ?? 0, money)}
+                {data.total.taxes && chart(data, "Net sales", netSales, money)}
+                {chart(data, "Orders", ({ orders }) => orders)}
+                {chart(data, "Units", ({ units }) => units)}
+              </div>
+              <UnpaidLine total={data.total} />
+              <p class="muted">
+                Net sales are the net payments without tax, so they include shipping and fees. Both count a
+                refund on its own day, in {timeZone}, and never change afterwards. A later cancellation or
+                return does lower orders, units, best sellers and the export's column “revenue”, which is{" "}
+                {money(data.total.revenueMinor)} for goods before discounts.{" "}
+                <Link to={withQuery("/orders", { from, to })}>List these orders</Link>
+              </p>
+              <div class="columns books">
+                {data.total.netMinor !== undefined && (
+                  <Section title="Payments and refunds on these days">
+                    <Receipt rows={periodReceipt(data.total)} />
+                  </Section>
+                )}
+                {data.total.taxes && <TaxTable taxes={data.total.taxes} exportButton={exportTaxes} />}
+              </div>
+            </>
+          )}
+        </WhenLoaded>
+      </PeriodChooser>
       <div class="columns">
         <Section title="Best sellers">
           <WhenLoaded loaded={report}>

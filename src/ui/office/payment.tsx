@@ -2,35 +2,42 @@
 
 import type { JSX } from "preact";
 import { Section } from "../shared/parts.tsx";
-import { balanceAfterEdit, previewSentence } from "./balance-preview.ts";
 import { formatDateTime } from "./days.ts";
-import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
+import {
+  amountFieldText,
+  type FormValues,
+  movementFromForm,
+  noteFromForm,
+  parseAmountField,
+} from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-needs.ts";
-import { chargeOf, checkPaymentAmount, remedyCaution } from "./money-remedies.ts";
+import { chargeOf, methodLabels } from "./money-remedies.ts";
 import {
-  type Api,
-  type Office,
-  type Order,
-  type OrderProps,
-  type Reply,
-  useOffice,
-  withQuery,
-} from "./office.ts";
+  FormerMethodField,
+  MovementDialog,
+  MovementReferenceField,
+  type PurchaseProps,
+  toChoose,
+} from "./movement-dialog.tsx";
+import { type Api, type Office, type Order, type Reply, useOffice, withQuery } from "./office.ts";
 import { DescriptionList, orderLink, Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
 import { orderReceipt } from "./receipt.ts";
-import { Afterwards, readBalanceSentence } from "./review.tsx";
+import { Afterwards, checkHandOver, readBalanceSentence } from "./review.tsx";
 
-export type PurchaseProps = OrderProps & { readonly purchase: Api["Purchase"] };
 type Payment = NonNullable<Api["Purchase"]["payments"]>[number];
 
-export const wayLabels: Readonly<Record<Payment["paid"], string>> = {
+/** The API's ways to pay, and the methods by which forms say `elsewhere`. */
+export const wayLabels = {
   provider: "through the payment provider",
+  cash: methodLabels.cash,
+  bank: methodLabels.bank,
   elsewhere: "in cash or by bank transfer",
   unpaid: "not yet",
   unstated: "not stated",
-};
+} as const;
+type Way = keyof typeof wayLabels;
 
 /** Warns if an order has this payment's id, unless it belongs to the same purchase as the order `own`. */
 export async function sharedPaymentWarning(
@@ -63,12 +70,12 @@ export async function sharedPaymentWarning(
 
 /** Asks how something was paid, and for the id of a payment through the provider. Without `value`, no way is preselected. */
 export function PaidFields(props: {
-  readonly ways?: readonly Payment["paid"][];
-  readonly value?: Payment["paid"];
+  readonly ways?: readonly Way[];
+  readonly value?: Way | undefined;
   readonly reference?: string | undefined;
   readonly hasId?: boolean;
 }): JSX.Element {
-  const { ways = ["provider", "elsewhere", "unpaid"], value, reference, hasId = true } = props;
+  const { ways = ["provider", "cash", "bank", "unpaid"], value, reference, hasId = true } = props;
   const { paid = value } = useFormValues();
   const options = ways.map((way) => [way, wayLabels[way]] as const);
   return (
@@ -79,51 +86,39 @@ export function PaidFields(props: {
         hint={ways.includes("unpaid") ? "Choose “not yet” until the money has arrived" : ""}
         required
         value={value}
-        options={[["", "Choose …"], ...options]}
+        options={[toChoose, ...options]}
       />
       {paid === "provider" && hasId && (
         <Field label="Payment's id" name="reference" required value={reference} />
       )}
+      <MovementReferenceField method={paid} />
     </>
   );
 }
 
-/**
- * Records how a new order is paid, if `paid` is given, and says who owes what. It never rejects, or staff would place
- * the order again.
- */
-export async function stateNewPayment(
-  office: Office,
-  { number, revision = 0 }: Order,
-  paid?: string,
-): Promise<string> {
-  try {
-    if (paid) await office.request("POST", `orders/${number}/payment`, { paid, ifRevision: revision });
-  } catch {
-    return "How it is paid may not be saved, so check that under “Payment”.";
-  }
-  return readBalanceSentence(office, number);
-}
+/** Whether `elsewhere` was stated, so that another statement takes it out of the cash book. Movements would stay. */
+const isStatedElsewhere = ({ paid, movedMinor }: Payment): boolean =>
+  paid === "elsewhere" && movedMinor === undefined;
 
-function AmountPaidField({ payment }: { readonly payment: Payment }): JSX.Element | false {
+function CardAmountField({ payment }: { readonly payment: Payment }): JSX.Element | false {
   const { decimals } = useOffice().caller;
   const { paid = payment.paid } = useFormValues();
-  const minor = payment.paid === "unpaid" ? payment.unpaidMinor : payment.amountMinor;
-  const value = minor === undefined ? "" : amountFieldText(minor, decimals);
+  const isOpen = payment.paid === "unpaid" || payment.movedMinor !== undefined;
+  const minor = isOpen ? payment.unpaidMinor : payment.amountMinor;
   return (
-    paid !== "unpaid" && (
+    paid === "provider" && (
       <Field
         label="Amount"
         name="amount"
         required
-        value={value}
-        hint="All that the buyer has paid for this order, before refunds"
+        value={minor && amountFieldText(minor, decimals)}
+        hint="What this payment has paid of this order, before refunds. An order has one such payment."
       />
     )
   );
 }
 
-/** Replaces what is recorded about one order's payment. */
+/** Replaces what is stated about one order's payment. Movements are not affected. */
 export function PaymentDialog({
   order,
   purchase,
@@ -134,42 +129,69 @@ export function PaymentDialog({
   const payment = purchase.payments?.find((each) => each.order === order.number);
   if (payment === undefined) return false;
   const chargedMinor = chargeOf(order);
-  const review = async ({ paid, reference, amount, ...values }: FormValues): Promise<PreparedChange> => {
+  const review = async (values: FormValues): Promise<PreparedChange> => {
+    const { reference, amount } = values;
+    const way = values.paid as Way;
+    const paid = way === "cash" || way === "bank" ? "elsewhere" : way;
     const amountMinor = amount ? parseAmountField("payment", amount, caller.decimals) : chargedMinor;
-    checkPaymentAmount(amountMinor, chargedMinor, money);
-    const mayPayOut =
-      (!!purchase.payableMinor || chargedMinor < 0) &&
-      !purchase.settledByHand &&
-      purchase.cardRefunds !== "staff" &&
-      (paid === "provider" || (purchase.orders.length > 1 && purchase.references.length > 0));
-    const way = paid === "unpaid" ? "Not paid" : `Paid ${wayLabels[paid as Payment["paid"]]}`;
+    const path = `orders/${order.number}/payment`;
+    const body = {
+      paid,
+      ...(reference && { reference }),
+      // Without an amount, the market would keep the one that was stated before.
+      ...(paid !== "unpaid" &&
+        chargedMinor > 0 &&
+        [amountMinor, payment.amountMinor].some((minor) => minor !== chargedMinor) && { amountMinor }),
+      ...movementFromForm(values.method ?? way, values),
+      ...noteFromForm(values),
+    };
+    const { data: after } = await request<Order>("POST", `${path}?dryRun=true`, body);
+    if (paid === "elsewhere" && chargedMinor < 0) checkHandOver(after.balance, money);
     const sharing = await sharedPaymentWarning(office, reference, order.number);
-    const edit = { paid: paid as Payment["paid"], amountMinor, reference };
+    const mayPayOut = !!after.balance?.providerRefundsMinor && purchase.cardRefunds !== "staff";
+    const warnings = [
+      payment.paid === "provider" &&
+        payment.reference &&
+        payment.reference !== reference &&
+        chargedMinor > 0 &&
+        `This replaces the payment “${payment.reference}”. It does not add to it.`,
+      isStatedElsewhere(payment) &&
+        `This takes the ${money(Math.abs(payment.amountMinor))} that were entered as paid out of the cash book. If they did change hands, enter them again with “Record money”.`,
+      mayPayOut &&
+        !sharing &&
+        "Your payout program may then pay the refunds that are still open. If the buyer got that money in another way, first press “Correct” beside the refund.",
+    ];
     return {
       summary: [
-        <Receipt rows={[[way, Math.abs(amountMinor), "total"]]} />,
-        <Afterwards
-          sentence={previewSentence(sharing ? undefined : balanceAfterEdit(purchase, edit), office)}
+        <Receipt
+          rows={[[paid === "unpaid" ? "Not paid" : `Paid ${wayLabels[way]}`, Math.abs(amountMinor), "total"]]}
         />,
-        sharing ||
-          (mayPayOut && (
-            <p class="failure">
-              Your payout program may then pay the refunds that are still open. If the buyer got that money in
-              another way, first mark it as paid elsewhere.
-            </p>
-          )),
+        sharing || (
+          <Afterwards
+            sentence={balanceSentence(
+              {
+                ...purchase,
+                payments: purchase.payments?.filter((each) => each !== payment),
+                balance: after.balance,
+              },
+              money,
+            )}
+          />
+        ),
+        warnings.map((text) => text && <p class="failure">{text}</p>),
       ],
       async run() {
-        await request("POST", `orders/${order.number}/payment`, {
-          paid,
-          ...(reference && { reference }),
-          ...(amount && amountMinor !== payment.amountMinor && { amountMinor }),
-          ...noteFromForm(values),
-        });
+        await request("POST", path, body);
         return `The payment is saved. ${await readBalanceSentence(office, order.number)}`;
       },
     };
   };
+  // Further cash for an order that has some is a movement.
+  const ways: readonly Way[] = [
+    "provider",
+    ...(payment.paid === "elsewhere" ? [] : (["cash", "bank"] as const)),
+    ...(chargedMinor < 0 ? [] : (["unpaid"] as const)),
+  ];
   const title =
     chargedMinor < 0
       ? `How does the buyer get #${order.number}'s difference of ${money(-chargedMinor)}?`
@@ -178,22 +200,20 @@ export function PaymentDialog({
   return (
     <DialogButton label={label} title={title} submit="Save" review={review}>
       <PaidFields
-        value={payment.paid}
+        value={ways.find((way) => way === payment.paid)}
         reference={payment.paid === "provider" ? payment.reference : ""}
         hasId={chargedMinor > 0}
-        {...(chargedMinor < 0 && { ways: ["provider", "elsewhere"] })}
+        ways={ways}
       />
-      {chargedMinor > 0 && <AmountPaidField payment={payment} />}
+      {chargedMinor > 0 && <CardAmountField payment={payment} />}
+      {isStatedElsewhere(payment) && <FormerMethodField name="method" />}
       <NoteField />
     </DialogButton>
   );
 }
 
-/** `refusal` says why another remedy was refused. It names what to pay, so it is repeated after saving. */
-export function SettleByHandDialog(
-  props: PurchaseProps & Readonly<{ isQuiet?: boolean; refusal?: string }>,
-): JSX.Element {
-  const { order, purchase, isQuiet = false, refusal } = props;
+export function SettleByHandDialog(props: PurchaseProps & { readonly isQuiet?: boolean }): JSX.Element {
+  const { order, purchase, isQuiet = false } = props;
   const { version, orders, payout } = purchase;
   const office = useOffice();
   const run = async (values: FormValues): Promise<string> => {
@@ -201,7 +221,7 @@ export function SettleByHandDialog(
       version,
       ...noteFromForm(values),
     });
-    return `The money of order #${orders.join(", #")} is settled by hand.${refusal ? ` The advice was: ${refusal}` : ""}`;
+    return `The money of order #${orders.join(", #")} is settled by hand.`;
   };
   return (
     <DialogButton label="Settle by hand" submit="Settle for good" isQuiet={isQuiet} run={run}>
@@ -212,18 +232,16 @@ export function SettleByHandDialog(
         </p>
       )}
       <p>
-        <strong>{refusal ?? balanceSentence(purchase, office.money)}</strong>{" "}
-        {remedyCaution("pay-another-way", purchase)}
+        <strong>{balanceSentence(purchase, office.money)}</strong>
       </p>
       <p>
-        This records that you pay or collect yourself all that is open for #{orders.join(", #")}.{" "}
-        <strong>No payout program will ever pay for this purchase</strong>, so you must pay later refunds
-        yourself. This cannot be undone.
+        This gives up all that is open for #{orders.join(", #")}, and records no money. If money changes
+        hands, use “Record money”. <strong>No payout program will ever pay for this purchase</strong>, so you
+        must pay later refunds yourself. This cannot be undone.
       </p>
       <p>
-        Reports stop counting the purchase as unpaid, and their other figures stay, so first record a refund
-        for any money that the buyer keeps. The cash book lists this settlement with its debt, but not what
-        you then pay or collect, so enter that in your own books.
+        Reports stop counting the purchase as unpaid, and their other figures stay. To lower your sales by a
+        debt, record a refund instead.
       </p>
       <NoteField />
     </DialogButton>
@@ -239,9 +257,13 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
   const office = useOffice();
   const { payments = [], payout } = order.type === "buy" ? purchase : {};
   const isSettled = purchase.balance?.owedBy === "nobody" && purchase.need === undefined;
+  const advice = adviceFor(purchase, office.money);
   const edit = order.type === "buy" && office.may("checkout") && (
     <div class="row">
       {!isSettled && <SettleByHandDialog order={order} purchase={purchase} isQuiet />}
+      {!advice?.remedies.some(({ kind }) => kind === "record-money") && (
+        <MovementDialog order={order} purchase={purchase} isQuiet />
+      )}
       <PaymentDialog order={order} purchase={purchase} label="Edit payment" />
     </div>
   );
@@ -267,12 +289,8 @@ export function PaymentSection({ order, purchase }: PurchaseProps): JSX.Element 
         kind="facts"
         pairs={[
           ...ways,
-          [
-            "Balance",
-            order.type === "buy" &&
-              !adviceFor(purchase, office.money) &&
-              balanceSentence(purchase, office.money),
-          ],
+          ["Recorded money", !!purchase.movedMinor && `${office.money(purchase.movedMinor)} in all`],
+          ["Balance", order.type === "buy" && !advice && balanceSentence(purchase, office.money)],
           // The balance says what a shortfall means, and every unpaid order has one.
           ["Last check", payout && payout.outcome !== "shortfall" && payoutText(payout)],
         ]}

@@ -1,5 +1,5 @@
 /** Chooses the days that a report covers, and keeps them in the page's address. */
-import type { JSX } from "preact";
+import type { JSX, RenderableProps } from "preact";
 import { addDays, isDay, today } from "./days.ts";
 import { FilterForm } from "./forms.tsx";
 import { useOffice, withQuery } from "./office.ts";
@@ -24,31 +24,41 @@ export function chosenDays(query: URLSearchParams) {
   // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
   const preset = query.get("days") ?? "Today";
   const presetDays = dateRangePresets[preset as keyof typeof dateRangePresets] ?? dateRangePresets.Today;
-  const [from = "", to = ""] = [query.get("from"), query.get("to") ?? query.get("from")]
-    .map((given, i) => (isDay(given) ? given : presetDays(today())[i]))
-    .sort();
+  const [from = "", to = ""] = [query.get("from"), query.get("to") ?? query.get("from")].map((given, i) =>
+    isDay(given) ? given : presetDays(today())[i],
+  );
   return { from, to, chosen: query.has("from") ? undefined : preset };
 }
 
-export function PeriodChooser({ path }: { readonly path: string }): JSX.Element {
+/** `children` are the report, which is shown only for a valid period. */
+export function PeriodChooser({ path, children }: RenderableProps<{ path: string }>): JSX.Element {
   const { from, to, chosen } = chosenDays(useOffice().query);
   return (
-    <div class="period">
-      <div class="tabs">
-        {Object.keys(dateRangePresets).map((days) => (
-          <Link key={days} to={withQuery(path, { days })} isCurrent={days === chosen}>
-            {days}
-          </Link>
-        ))}
+    <>
+      <div class="period">
+        <div class="tabs">
+          {Object.keys(dateRangePresets).map((days) => (
+            <Link key={days} to={withQuery(path, { days })} isCurrent={days === chosen}>
+              {days}
+            </Link>
+          ))}
+        </div>
+        <FilterForm
+          path={path}
+          submit="Show"
+          fields={[
+            { label: "From", name: "from", type: "date", value: from, required: true },
+            { label: "To", name: "to", type: "date", value: to, required: true },
+          ]}
+        />
       </div>
-      <FilterForm
-        path={path}
-        submit="Show"
-        fields={[
-          { label: "From", name: "from", type: "date", value: from, required: true },
-          { label: "To", name: "to", type: "date", value: to, required: true },
-        ]}
-      />
-    </div>
+      {from <= to ? (
+        children
+      ) : (
+        <p class="failure" role="alert">
+          The period ends before it begins. Correct “From” or “To”.
+        </p>
+      )}
+    </>
   );
 }

@@ -6,20 +6,71 @@ import {
   amountFieldText,
   type FormValues,
   markFromForm,
+  movementFromForm,
   noteFromForm,
   parseAmountField,
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
+import { methodLabels } from "./money-remedies.ts";
+import { FormerMethodField, MovementReferenceField, toChoose } from "./movement-dialog.tsx";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
+import { useFormValues } from "./purchase-form.tsx";
 import { breakdownRows } from "./receipt.ts";
 import { netPayment, type RefundRequest, type RefundRow, refundRows } from "./refund-preview.ts";
 import { reviewRefund } from "./review.tsx";
 
-export function PaidElsewhereField({ isSet }: { readonly isSet?: boolean | undefined }): JSX.Element {
-  const label =
-    "Paid elsewhere: only if the buyer really got this money, as cash, a bank transfer or a chargeback";
-  return <Field label={label} name="paidElsewhere" type="checkbox" value={isSet ? "on" : ""} />;
+/** A refund's own dialog has a field for its reference, which the cash book shows too. */
+export function PaidBackFields({ hasReference = true }: { readonly hasReference?: boolean }): JSX.Element {
+  const { paidBack } = useFormValues();
+  return (
+    <>
+      <Field
+        label="Paid back"
+        name="paidBack"
+        options={[["", "not yet, or through the payment provider"], ...Object.entries(methodLabels)]}
+        hint="Choose a method only if the buyer really gets this money in that way"
+      />
+      {hasReference && <MovementReferenceField method={paidBack} />}
+    </>
+  );
+}
+
+/** A correction changes the cash book under the method of the refund that it replaces. */
+function CorrectionFields({
+  row,
+  hasLaterRefund,
+}: Readonly<{ row: RefundRow; hasLaterRefund: boolean }>): JSX.Element {
+  const { freed, paidBack } = useFormValues();
+  return (
+    <>
+      {row.paidElsewhere ? (
+        <Field label="The buyer did not get this money from you" name="unmarks" type="checkbox" />
+      ) : (
+        <PaidBackFields hasReference={false} />
+      )}
+      {hasLaterRefund && (
+        <Field
+          label="If the later return or cancellation now refunds more, the buyer already has that money"
+          name="freed"
+          type="checkbox"
+        />
+      )}
+      {row.paidElsewhere ? (
+        <FormerMethodField name="method" />
+      ) : (
+        freed &&
+        !paidBack && (
+          <Field
+            label="The buyer got it"
+            name="method"
+            required
+            options={[toChoose, ...Object.entries(methodLabels)]}
+          />
+        )
+      )}
+    </>
+  );
 }
 
 /** Asks what a refund applies to. The field's value is the request's `of` or `line`, and empty for the whole order. */
@@ -69,7 +120,7 @@ export function RefundDialog(
         hint={`Up to ${office.money(netPayment(order))}, with tax`}
       />
       <PartField order={order} />
-      <PaidElsewhereField />
+      <PaidBackFields hasReference={false} />
       <Field label="Reference" name="reference" hint="The id of the transfer or chargeback" />
       <NoteField />
     </DialogButton>
@@ -100,6 +151,8 @@ export function CorrectDialog({
       ...(values.part === "" && { of: "order" }),
       ...(values.reallocate && { reallocate: true }),
       ...(values.freed && { freedPaidElsewhere: true }),
+      ...(row.paidElsewhere && { paidElsewhere: !values.unmarks }),
+      ...movementFromForm(values.method, values),
       ...refundFromForm(values, caller.decimals),
     };
     return reviewRefund(office, order, "correction", body, "The refund is corrected.");
@@ -126,14 +179,10 @@ export function CorrectDialog({
           type="checkbox"
         />
       )}
-      <PaidElsewhereField isSet={row.paidElsewhere} />
-      {rows.some((later) => later.kind !== "refund" && later.refundId > original.refundId) && (
-        <Field
-          label="If the later return or cancellation now refunds more, the buyer already has that money"
-          name="freed"
-          type="checkbox"
-        />
-      )}
+      <CorrectionFields
+        row={row}
+        hasLaterRefund={rows.some((later) => later.kind !== "refund" && later.refundId > original.refundId)}
+      />
       <Field
         label="Reference"
         name="reference"

@@ -12,7 +12,7 @@ import {
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import { type Order, type OrderProps, useOffice } from "./office.ts";
 import { type RefundRequest, returnedUnitsOfLine } from "./refund-preview.ts";
-import { PaidElsewhereField } from "./refunds.tsx";
+import { PaidBackFields } from "./refunds.tsx";
 import { reviewRefund } from "./review.tsx";
 import { useLocationOptions } from "./shipping.tsx";
 
@@ -97,7 +97,7 @@ export function ReturnUnitsDialog({ order }: OrderProps): JSX.Element {
   return (
     <DialogButton label="Return units" submit="Return them" review={review}>
       <ReturnFields order={order} amount="Refund amount" />
-      <PaidElsewhereField />
+      <PaidBackFields />
       <NoteField />
     </DialogButton>
   );
@@ -115,7 +115,7 @@ export function CancelDialog({
   return (
     <DialogButton label={label} title={`Cancel order #${order.number}`} kind="danger" review={review}>
       <p>Bazaar moves no money. The review shows who owes what afterwards, and where the units go.</p>
-      {order.type === "buy" && [<WriteOffField />, <PaidElsewhereField />]}
+      {order.type === "buy" && [<WriteOffField />, <PaidBackFields />]}
       <NoteField />
     </DialogButton>
   );

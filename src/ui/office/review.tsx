@@ -1,7 +1,6 @@
 /** The second step of the dialogs that move money: the amounts are shown first, and only what was shown is saved. */
 
 import type { JSX } from "preact";
-import { handOverProblem } from "./balance-preview.ts";
 import type { PreparedChange } from "./forms.tsx";
 import { balanceSentence } from "./money-needs.ts";
 import { type Api, type Office, type Order, RequestRefusedError, useOffice } from "./office.ts";
@@ -84,6 +83,14 @@ export const readBalanceSentence = ({ request, money }: Office, number: number):
     () => "Reload the order to see who owes what.",
   );
 
+/** Throws if staff would hand money to a buyer who owes some. */
+export function checkHandOver(balance: Api["Purchase"]["balance"], money: Office["money"]): void {
+  if (balance?.owedBy === "buyer")
+    throw new Error(
+      `The buyer still owes ${money(balance.amountMinor ?? 0)}, so hand nothing over yet. Choose “not yet”, which sets the amount off against that debt. The order's page then says who owes what.`,
+    );
+}
+
 /** Reviews a refund of any kind, or its correction. `message` reports the success. */
 export async function reviewRefund(
   office: Office,
@@ -97,11 +104,14 @@ export async function reviewRefund(
   });
   const { data: purchase } = await office.request<Api["Purchase"]>("GET", `orders/${number}/purchase`);
   // A correction says what happened earlier, so today's balance cannot judge it.
-  if (shown.paidElsewhere && kind !== "correction") {
-    const handOver = { kind, amountMinor: shown.refundMinor, reference: asked.reference };
-    const problem = handOverProblem(purchase, handOver, office.money);
-    if (problem) throw new Error(problem);
-  }
+  // A bank takes a chargeback whatever the buyer owes.
+  if (
+    shown.paidElsewhere &&
+    shown.refundMinor > 0 &&
+    kind !== "correction" &&
+    asked.movement?.method !== "chargeback"
+  )
+    checkHandOver(balance, office.money);
   const advice = shown.misallocated.map(({ refundId, amountMinor, exchangedFor }) => {
     const remedy =
       exchangedFor === undefined

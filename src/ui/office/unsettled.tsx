@@ -1,7 +1,6 @@
 /** Shows money that needs staff: as a list of all such purchases, on an order's page, and before an erasure. */
 import type { ComponentChildren, JSX } from "preact";
 import { formatDateTime } from "./days.ts";
-import { FilterForm } from "./forms.tsx";
 import { adviceFor } from "./money-needs.ts";
 import { type Api, type Order, useApiList, useOffice, withQuery } from "./office.ts";
 import { customerLink, DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
@@ -20,7 +19,6 @@ const usePurchasesInNeed = (filter: Parameters<typeof withQuery>[1], everyMs?: n
     (next) =>
       withQuery("purchases", {
         ...filter,
-        unpaid: "true",
         limit: rowsPerPage,
         ...(next && { before: next }),
       }),
@@ -29,28 +27,12 @@ const usePurchasesInNeed = (filter: Parameters<typeof withQuery>[1], everyMs?: n
   );
 
 export function UnsettledScreen(): JSX.Element {
-  const { query, money, caller } = useOffice();
-  // The market then lists unconfirmed refunds without being asked.
-  const staffRefund = caller.cardRefunds === "staff";
-  const nothingOpen = staffRefund
-    ? "No refund is due, and no problem is known."
-    : "No problem is known. A failed transfer appears here if your payout program reports it.";
-  const list = usePurchasesInNeed(
-    { unconfirmed: query.get("unconfirmed"), before: query.get("before") },
-    refreshMs,
-  );
-  const options = Object.entries({ "": "known problems", true: "also unconfirmed refunds" });
+  const { query, money } = useOffice();
+  const list = usePurchasesInNeed({ before: query.get("before") }, refreshMs);
   return (
     <div class="stack">
       <Heading title="Unsettled money" />
       <div class="card">
-        {!staffRefund && (
-          <FilterForm
-            path="/unsettled"
-            submit="Show"
-            fields={[{ label: "List", name: "unconfirmed", options }]}
-          />
-        )}
         <WhenLoaded loaded={list}>
           {({ rows, next }) => (
             <>
@@ -59,7 +41,7 @@ export function UnsettledScreen(): JSX.Element {
                 rows={rows}
                 empty={
                   next === undefined
-                    ? nothingOpen
+                    ? "No refund is due, and no problem is known."
                     : "None was found so far. The next page searches older orders."
                 }
                 columns={[
@@ -96,9 +78,7 @@ export function UnsettledMoney(props: {
         <p>
           <strong>{advice.sentence}</strong>
         </p>
-        {may("checkout") && remedies.length > 0 && (
-          <RemedyButtons key={props.purchase.version} {...props} remedies={remedies} />
-        )}
+        {may("checkout") && remedies.length > 0 && <RemedyButtons {...props} remedies={remedies} />}
       </section>
     )
   );
@@ -109,7 +89,7 @@ export function UnsettledWarning(
 ): JSX.Element {
   const { money } = useOffice();
   return (
-    <WhenLoaded loaded={usePurchasesInNeed({ ...filter, unconfirmed: "true" })}>
+    <WhenLoaded loaded={usePurchasesInNeed(filter)}>
       {({ rows, next }) =>
         (rows.length > 0 || next !== undefined) && (
           <div class="card stack unsettled" role="alert">

@@ -44,8 +44,7 @@ export function WaitingWork(props: { readonly place: string; report(paths: reado
   const { place, report } = props;
   const paths = [
     useHasRow(place, ["read", "fulfill"], (after) => withQuery("to-ship", { limit: 1, after })) && "/ship",
-    useHasRow(place, ["read"], (before) => withQuery("purchases", { unpaid: "true", limit: 1, before })) &&
-      "/unsettled",
+    useHasRow(place, ["read"], (before) => withQuery("purchases", { limit: 1, before })) && "/unsettled",
   ].filter((path) => path !== false);
   useEffect(() => report(paths), [paths.join()]);
   return null;

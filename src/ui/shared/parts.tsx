@@ -48,7 +48,9 @@ export function ActionButton(props: {
 }): JSX.Element {
   const [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
-  const run = (): void => {
+  const run = ({ detail }: MouseEvent): void => {
+    // A double click's second click could hit the opposite action, such as “Resume” after “Pause”.
+    if (detail > 1) return;
     setBusy(true);
     setFailure("");
     props.run().then(

@@ -149,28 +149,27 @@ testGuide("office-orders", async (staff, { signIn }) => {
   await staff.open("Unsettled");
   for (const text of ["#0 ben", "The buyer owes €29.90"]) await staff.see(text);
   await staff.click("#0");
-  await staff.press("Record payment");
-  await staff.choose("Paid", "in cash or by bank transfer");
+  await staff.press("Record money");
+  await staff.choose("Method", "by bank transfer");
   assert.equal(await staff.field("Amount").inputValue(), "29.90");
   await staff.press("Review");
-  await staff.save("Record payment");
+  await staff.save("Record money");
   await staff.see(staff.quote("Nothing is owed"));
   await staff.open("Unsettled");
-  await staff.see("No problem is known");
+  await staff.see("no problem is known");
   assert.deepEqual([...(await staff.stock("Mug")), "0.00"], paid);
 });
 
-testGuide("amounts", async (staff, { api, signIn }) => {
-  const [ordered, refunded, returned] = staff.figures();
+testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
   await api("/orders", { ...twoMugs, ...paidWithPostage });
   await signIn(staff.quote("read"), staff.quote("checkout"));
   await staff.click("Orders");
   await staff.click("#0");
-  for (const text of ["€12.50", "€4.90", "Total €29.90", staff.label("Cancel the order")])
-    await staff.see(text);
-  assert.deepEqual(["", "0.00", ...(await staff.stock("Mug"))], ordered);
+  for (const [, button = ""] of staff.table()) await staff.see(button.split("**")[1] ?? "");
 
   staff.turnTo("Refund without a return");
+  for (const text of ["€12.50", "€4.90", "Total €29.90"]) await staff.see(text);
+  const rows = [["", "0.00", ...(await staff.stock("Mug"))]];
   await staff.press("Refund");
   await staff.enter("Refund amount", "4.90");
   await staff.choose("Applies to", "the shipping");
@@ -178,7 +177,7 @@ testGuide("amounts", async (staff, { api, signIn }) => {
   await staff.see("Refund €4.90");
   await staff.save("Refund");
   for (const text of ["should total €4.90", "€12.50"]) await staff.see(text);
-  assert.deepEqual(["4.90", "4.90", ...(await staff.stock("Mug"))], refunded);
+  rows.push(["4.90", "4.90", ...(await staff.stock("Mug"))]);
 
   staff.turnTo("Take goods back");
   await staff.press("Return units");
@@ -188,22 +187,25 @@ testGuide("amounts", async (staff, { api, signIn }) => {
   await staff.press("Review");
   await staff.see("Refund €12.50");
   await staff.save("Return them");
-  assert.deepEqual(["12.50", "17.40", ...(await staff.stock("Mug"))], returned);
+  assert.deepEqual([...rows, ["12.50", "17.40", ...(await staff.stock("Mug"))]], staff.figures());
 
   staff.turnTo("Pay the buyer");
-  await staff.see("should total €17.40");
+  await staff.open("Unsettled");
+  for (const text of ["#0 ada", "should total €17.40"]) await staff.see(text);
+  await staff.click("#0");
+  await staff.press("Mark as refunded");
+  await staff.save("Mark as refunded");
+  await staff.open("Unsettled");
+  await staff.see("No refund is due");
 });
 
-testGuide("exchanges", async (staff, { api, signIn }) => {
-  const [bought, exchanged] = staff.figures();
-  for (const text of ["20.00", "4.90", "25.00", "5.00"]) staff.quote(text);
+testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
   const metadata = { address: "1 High Street" };
   await api("/orders", { name: "Shirt", quantity: 1, customer: "ada", metadata, ...paidWithPostage });
   await signIn(staff.quote("read"), staff.quote("checkout"));
-  const shirts = async () => [...(await staff.stock("Shirt")), ...(await staff.stock("Linen shirt"))];
-  assert.deepEqual([...(await shirts()), "20.00"], bought);
 
-  staff.turnTo("Exchange a shirt");
+  staff.turnTo("Exchange goods");
+  staff.quote("4.90");
   await staff.page.getByLabel("Search everything").fill("ada");
   await staff.page.keyboard.press("Enter");
   await staff.click("#0");
@@ -220,10 +222,30 @@ testGuide("exchanges", async (staff, { api, signIn }) => {
   for (const text of ["€25.00", "-€20.00", `${staff.label("Difference")} €5.00`]) await staff.see(text);
   await staff.save("Exchange");
   for (const text of ["Order #1", metadata.address]) await staff.see(text);
-  assert.deepEqual([...(await shirts()), "5.00"], exchanged);
   await staff.open("To ship");
   await staff.click("#1");
   await staff.see(staff.label("Mark as fulfilled"));
+
+  staff.turnTo("Record money");
+  await api("/orders", { name: "Linen shirt", quantity: 1, customer: "ben", paid: "unpaid" });
+  await staff.click("Orders");
+  await staff.click("#2");
+  await staff.see("The buyer owes €25.00");
+  await staff.press("Edit payment");
+  await staff.choose("Paid", "through the payment provider");
+  await staff.enter("Payment's id", "pi_1");
+  await staff.enter("Amount", "10.00");
+  await staff.press("Review");
+  await staff.save("Save");
+  await staff.page.getByRole("region", { name: "Unsettled money" }).getByText("owes €15.00").waitFor();
+  await staff.press("Record money");
+  assert.equal(await staff.field("Amount").inputValue(), staff.quote("15.00"));
+  await staff.choose("Method", "in cash");
+  await staff.press("Review");
+  await staff.save("Record money");
+  await staff.see(staff.quote("Nothing is owed"));
+  await staff.click("Cash book");
+  await staff.see("#2 ben Payment Cash €15.00");
 });
 
 testGuide("shipping", async (staff, { api, signIn }) => {
@@ -314,15 +336,16 @@ testGuide(
   "reports",
   async (staff, { api, signIn, sleep }) => {
     const { page } = staff;
-    const pay = (order: number, amountMinor: number) =>
-      api(`/orders/${order}/payment`, { paid: "elsewhere", amountMinor });
-    const placed = new Date(`${(await api("/orders", { name: "Vase", quantity: 1, customer: "ben" })).at}`);
-    await pay(0, 3_000);
+    const pay = (method: string, amountMinor: number) => api("/orders/0/movements", { method, amountMinor });
+    const placed = new Date(
+      `${(await api("/orders", { name: "Vase", quantity: 1, customer: "ben", paid: "unpaid" })).at}`,
+    );
+    await pay("cash", 3_000);
     // The current month stands for the guide's December.
     const january = new Date(Date.UTC(placed.getUTCFullYear(), placed.getUTCMonth() + 1, 2, 12));
     await sleep(Math.round((january.getTime() - placed.getTime()) / 1_000));
     await page.clock.setFixedTime(january);
-    await pay(0, 10_000);
+    await pay("bank", 7_000);
     await api("/orders", { name: "Vase", quantity: 1, customer: "eve" });
     await api("/orders/1/payment", { paid: "unpaid" });
     await api("/orders/1/purchase/settle", { version: (await api("/orders/1/purchase")).version });
@@ -331,12 +354,12 @@ testGuide(
     staff.turnTo("The cash book");
     const [[inDecember, cashInDecember] = [], [, cashInJanuary] = []] = staff.figures();
     await staff.open("Cash book");
-    await staff.see(`#0 ben Installment €${cashInJanuary}`);
+    await staff.see(`#0 ben Installment Bank €${cashInJanuary}`);
     await staff.see(`${staff.label("Net")} €${cashInJanuary}`);
     await staff.see(staff.label("Settled by hand, and not in the totals"));
     await staff.see("#1 eve The buyer owed €100.00");
     await staff.open("Last month");
-    await staff.see(`#0 ben Payment €${cashInDecember}`);
+    await staff.see(`#0 ben Payment Cash €${cashInDecember}`);
     const amounts = async (button: string): Promise<readonly number[]> => {
       const [headings = [], ...rows] = parseRows(await staff.download(button));
       return rows.map((row) => Number(row[headings.indexOf(staff.quote("amount"))]));

@@ -57,6 +57,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   const proposes = (label: string, text: string) =>
     field(label).locator("option:checked", { hasText: text }).waitFor({ state: "attached" });
   const pays = (way: string) => dialog.locator("[name=paid]").selectOption(way);
+  const choose = async (choices: Record<string, string>): Promise<void> => {
+    for (const [label, option] of Object.entries(choices)) await field(label).selectOption(option);
+  };
   const told = (text: string | RegExp) => page.getByRole("status").getByText(text).waitFor();
   const review = async (screen?: string): Promise<string> => {
     await press("Review");
@@ -121,7 +124,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await pick("New items", "Poster");
     await proposes("Tax on Poster", "VAT 19%, included");
     await field("Credit amount").fill("10");
-    await pays("elsewhere");
+    await pays("cash");
     assert.match(await review(), /Difference€19\.00/);
     assert.deepEqual((await save("Exchange")).adjustments, [vat(19, 463, 0)]);
   });
@@ -146,7 +149,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     "a manual order with two rates takes four inputs, and a changed price is not saved unseen",
     async () => {
       await open("/orders", "Create order");
-      await pays("elsewhere");
+      await pays("cash");
       for (const [name, rate] of Object.entries({ Book: 7, Poster: 19 })) {
         await pick("Items", name);
         await proposes(`Tax on ${name}`, "Choose the tax");
@@ -166,7 +169,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await pick("Items", "Poster");
     await field("Tax on Poster").selectOption("Type a tax …");
     await press("Add another tax");
-    await pays("elsewhere");
+    await pays("cash");
     for (const [row, [name, rate]] of Object.entries({ State: "4%", City: "1.31" }).entries()) {
       await field("Tax name").nth(row).fill(name);
       await field("Rate, such as 19%, or amount").nth(row).fill(rate);
@@ -240,7 +243,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await field("E-book").fill("1");
       await field("Tax on Book").selectOption("VAT 7%, included");
       for (const units of ["0.5", "11", "1"]) await field("E-book").fill(units);
-      await pays("elsewhere");
+      await pays("cash");
       assert.match(await review(), /Difference€5\.00/);
       assert.equal((await save("Exchange")).lines[0].name, "Book");
       assert.deepEqual(wrong, []);
@@ -352,7 +355,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
         ["Cancel the order", {}, "Cancel the order"],
       ] as const) {
         await enter(order, action, fields);
-        await dialog.getByLabel("Paid elsewhere:").check();
+        await field("Paid back").selectOption("cash");
         assert.doesNotMatch(await review(), /to be refunded|You owe/);
         const { paidElsewhereMinor, refundedMinor } = await save(button);
         assert.equal(paidElsewhereMinor, refundedMinor);
@@ -360,6 +363,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await page.getByRole("row", { name: /^3\. Cancellation, paid elsewhere/ }).waitFor();
       await page.getByTitle("Correct refund 1 ").click();
       await field("Right amount").fill("5");
+      await choose({ "It was entered as paid": "cash" });
       assert.match(await review(), /also gets €45\.00.*€45\.00 in all/);
       assert.equal((await save("Correct")).paidElsewhereMinor, 6_160);
     },
@@ -443,20 +447,20 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   });
 
   await t.test(
-    "a difference in cash can be unmarked, and its failed transfer is named until it is settled",
+    "a difference in cash can be unmarked, and its failed transfer is named until it is given up",
     async () => {
       const first = await api("POST", "orders", { ...teapot, reference: "pi_tea", customer: "uma" });
       await enter(`orders/${first.number}`, "Exchange", { Teapot: "1" });
       await pick("New items", "Cup");
       await field("Tax on Cup").selectOption("VAT 19%, included");
-      await pays("elsewhere");
+      await pays("cash");
       await review("a difference in cash");
       const order = `orders/${(await save("Exchange")).number}`;
-      await told("Pay the customer €46.00 yourself");
+      await told("Pay the customer €46.00 in cash");
       assert.equal((await api("GET", `${order}/purchase`)).providerBalanceMinor, 6_400);
       await enter(order, "Edit payment", {});
-      await field("Paid").selectOption("provider");
-      assert.match(await review(), /may then pay the refunds/);
+      await choose({ Paid: "provider", "It was entered as paid": "cash" });
+      assert.match(await review(), /takes the €46\.00 .* out of the cash book.*may then pay the refunds/);
       await save("Save");
       await enter(order, "Erase the customer", {});
       await dialog.getByText("Refunds at your provider should total €46.00").waitFor();
@@ -466,16 +470,9 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await page.reload();
       await unsettled.getByText("You owe the buyer €46.00 after a failed transfer").waitFor();
       await assertAccessible(page, "a failed transfer");
-      await enter(order, "A chargeback paid it", { Amount: "10" });
-      await press("Review");
-      await dialog.getByText("The chargeback paid only a part").waitFor();
-      await press("Close");
-      await unsettled.getByRole("button", { name: "Settle by hand" }).click();
-      await dialog
-        .getByText(/stop counting the purchase as unpaid.*not what you then pay or collect/)
-        .waitFor();
+      await enter(order, "Settle by hand", {});
+      await dialog.getByText("This gives up all that is open").waitFor();
       await save("Settle for good");
-      await told("pay the other €36.00");
       await unsettled.waitFor({ state: "detached" });
       await page.getByText(/^settled by hand, /).waitFor();
     },
@@ -514,28 +511,25 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await page.getByRole("link", { name: "7 days" }).click();
       await page.getByText("Still unpaid today: €58.00").waitFor();
       for (const hasText of ["To ship", "Unsettled"]) await dots.filter({ hasText }).waitFor();
-      await enter(order, "Record payment", {});
-      await pays("elsewhere");
+      await enter(order, "Record money", {});
+      await choose({ Method: "bank" });
       await review("a later payment");
-      assert.equal((await save("Record payment")).paidMinor, 5_800);
+      assert.equal((await save("Record money")).paidMinor, 5_800);
       await told("Nothing is owed.");
       await unsettled.waitFor({ state: "detached" });
 
-      await enter(order, "Edit payment", { Amount: "88" });
+      await enter(order, "Record money", { Amount: "59" });
+      await choose({ Money: "in", Method: "bank", "This corrects a mistake": "entry" });
       await press("Review");
-      await dialog.getByText("At most €87.00 can be recorded").waitFor();
-      await field("Amount").fill("50");
-      await review();
-      await save("Save");
-      await told("The buyer owes €8.00.");
-      // No whole refund matches the 50.00 that were paid, so “Pay another way” could not succeed.
+      await dialog.getByText("At most €58.00 can be entered").waitFor();
+      await field("Amount").fill("8");
+      assert.match(await review(), /-€8\.00Afterwards: The buyer owes €8\.00\./);
+      await save("Record money");
+      await page.getByText("Entry taken back").waitFor();
       await api("POST", `${order}/cancel`);
       await page.reload();
       await unsettled.getByText("You owe the buyer €50.00").waitFor();
-      assert.deepEqual(await unsettled.getByRole("button").allTextContents(), [
-        "Edit payment",
-        "Settle by hand",
-      ]);
+      assert.deepEqual(await unsettled.getByRole("button").allTextContents(), ["Record money"]);
     },
   );
 
@@ -544,17 +538,18 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
     await api("POST", `${order}/payment`, { paid: "unpaid" });
     for (const amountMinor of [400, 1_000])
       await api("POST", `${order}/payment`, { paid: "elsewhere", amountMinor });
-    await enter(order, "Edit payment", { Amount: "14" });
+    await enter(order, "Record money", { Amount: "4" });
     await page.getByText("€6.00 more, €10.00 in all, in cash or by bank transfer").waitFor();
+    await choose({ Method: "cash" });
     assert.match(await review(), /Afterwards: The buyer owes €50\.00\./);
     await enter(order, "Exchange", { Teapot: "1" });
     await pick("New items", "Cup");
     await field("Tax on Cup").selectOption("No tax");
-    await pays("elsewhere");
+    await pays("cash");
     await press("Review");
-    await dialog.getByText("The buyer still owes €54.00, so do not hand over").waitFor();
+    await dialog.getByText("The buyer still owes €54.00, so hand nothing over").waitFor();
     await pays("unpaid");
-    assert.match(await review(), /Afterwards: The buyer owes €8\.00\./);
+    await review();
     await save("Exchange");
     await told("The buyer owes €8.00.");
   });
@@ -569,11 +564,11 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       ["Cancel the order", {}],
     ] as const) {
       await enter(order, action, fields);
-      await dialog.getByLabel("Paid elsewhere:").check();
+      await field("Paid back").selectOption("cash");
       await press("Review");
-      await dialog.getByText(/still owes €44\.00.*Untick.*You then owe the buyer €20\.00/).waitFor();
+      await dialog.getByText(/still owes €44\.00.*Choose “not yet”/).waitFor();
     }
-    await dialog.getByLabel("Paid elsewhere:").uncheck();
+    await field("Paid back").selectOption("");
     assert.match(await review(), /Afterwards: You owe the buyer €20\.00\./);
     await save("Cancel the order");
     await enter(order, "Settle by hand", {});
@@ -587,10 +582,10 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await enter("orders", "Create order", {});
       await pick("Items", "Pen");
       await field("Tax on Pen").selectOption("No tax");
-      await pays("elsewhere");
+      await pays("cash");
       await field("The buyer takes the goods now").check();
       await field("Taken from").selectOption("south");
-      assert.match(await review(), /Afterwards: Nothing is owed\./);
+      assert.match(await review(), /Paid: in cash/);
       if (isLost) await page.route("**/fulfillments", (route) => route.abort(), { times: 1 });
       const [before] = await api("GET", "orders?limit=1");
       await dialog.getByRole("button", { name: "Create order" }).dblclick();
@@ -620,17 +615,36 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
   });
 
   await t.test(
-    "an order whose payment cannot be saved is opened, and not offered for placing again",
+    "an order that is edited after a lost request or reply is placed once, with its payment",
     async () => {
-      await enter("orders", "Create order", {});
-      await pick("Items", "Cup");
-      await field("Tax on Cup").selectOption("No tax");
-      await pays("elsewhere");
-      await review();
-      await page.route("**/payment", (route) => route.abort(), { times: 1 });
-      const { number } = await save("Create order");
-      await told("How it is paid may not be saved");
-      await page.getByRole("heading", { name: `Order #${number}` }).waitFor();
+      for (const isSaved of [true, false]) {
+        const [before] = await api("GET", "orders?limit=1");
+        await enter("orders", "Create order", { Customer: "first" });
+        await pick("Items", "Cup");
+        await field("Tax on Cup").selectOption("No tax");
+        await pays("unpaid");
+        await review();
+        await page.route(
+          "**/orders",
+          async (route) => {
+            if (isSaved) await route.fetch();
+            await route.abort();
+          },
+          { times: 1 },
+        );
+        await press("Create order");
+        await dialog.getByText("It is not known whether this was done").waitFor();
+        await field("Customer").fill("second");
+        await review();
+        await save("Create order");
+        await told(isSaved ? "Your later edits were not saved" : "is placed. The buyer owes €18.00.");
+        await page.getByRole("heading", { name: `Order #${before.number + 1}` }).waitFor();
+        const [{ number, customer, paid }] = await api("GET", "orders?limit=1");
+        assert.deepEqual(
+          [number, customer, paid],
+          [before.number + 1, isSaved ? "first" : "second", "unpaid"],
+        );
+      }
     },
   );
 
@@ -646,22 +660,33 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await fail(3_000);
       await enter(order, "Check again", {});
       await save("Check again");
-      await unsettled.getByText("wait for its next check").waitFor();
+      await unsettled.getByText("Check at your provider").waitFor();
       await fail(3_000);
-      await enter(order, "Pay another way", {});
-      await page.route("**/correct", (route) => route.fetch().then(() => route.abort()), { times: 1 });
-      await press("Pay another way");
+      await enter(order, "Record money", {});
+      await choose({ Method: "cash" });
+      await review();
+      await page.route("**/movements", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+      await press("Record money");
       await dialog.getByText("It is not known whether this was done").waitFor();
-      await save("Pay another way");
+      await save("Record money");
       await told("Now pay €30.00");
       await api("POST", `${order}/refunds`, { refundMinor: 500 });
       await fail(500);
-      await enter(order, "A chargeback paid it", { Amount: "34" });
+      await enter(order, "Record money", { Amount: "34" });
+      await choose({ Method: "chargeback" });
+      await press("Review");
+      await dialog.getByText("Enter €5.00 here, and any rest under “Refund”").waitFor();
+      await field("Amount").fill("5");
       await review();
-      await save("Record chargeback");
+      await save("Record money");
+      await enter(order, "Refund", { "Refund amount": "29" });
+      await choose({ "Paid back": "chargeback" });
+      await review();
+      await save("Refund");
+      assert.equal((await api("GET", `${order}/purchase`)).movedMinor, -3_500);
       assert.partialDeepStrictEqual(await api("GET", order), {
         refundedMinor: 6_400,
-        paidElsewhereMinor: 6_400,
+        paidElsewhereMinor: 2_900,
       });
     },
   );
@@ -729,12 +754,15 @@ test("staff who make card refunds find each under Unsettled", { skip: skipWithou
   await page.goto(`${market.url}/office#/unsettled`);
   await page.getByLabel("Your key").fill(secret);
   await page.keyboard.press("Enter");
-  await page.getByRole("row", { name: /^#0 ada .*\d:\d\d.* should total €10\.00.* yourself/ }).waitFor();
+  await page
+    .getByRole("row", { name: /^#0 ada .*\d:\d\d.* should total €10\.00\. Refund what is missing/ })
+    .waitFor();
   await page.getByRole("link", { name: "#0" }).click();
   await page.getByRole("button", { name: "Mark as refunded" }).click();
   await page.getByRole("dialog").getByText("payment “pi_1”").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Mark as refunded" }).click();
   await page.getByText("Nothing is owed.").waitFor();
+  await page.getByRole("row", { name: /^Refunds at the provider confirmed as made/ }).waitFor();
   await page.getByRole("link", { name: "Unsettled" }).click();
   await page.getByText("No refund is due").waitFor();
 });

@@ -137,7 +137,7 @@ test("the back office offers what the market knows", { skip: skipWithoutChromium
   await t.test("picking or removing an item discards the review of an order", async () => {
     await open("/orders");
     await click("Create order");
-    await dialog.getByLabel("Paid").selectOption("elsewhere");
+    await dialog.getByLabel("Paid").selectOption("cash");
     await box("Items").pressSequentially("4001\n");
     await dialog.getByLabel("Units of Tea").waitFor();
     await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify("4002\nCap 1")})`);

@@ -175,8 +175,10 @@ test("a shopkeeper can do the daily tasks in the back office, in a browser over 
       .waitFor();
     await click("Pause");
     await told("is paused");
-    assert.equal((await api("GET", sale)).status, "paused");
+    // A slow double click's second click hits the button after its label has changed.
+    await main.getByRole("button", { name: "Resume" }).dispatchEvent("click", { detail: 2 });
     await looksRight("a sale");
+    assert.equal((await api("GET", sale)).status, "paused");
   });
 
   await t.test("the shopkeeper can find a customer's order, and return one unit", async () => {
