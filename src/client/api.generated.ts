@@ -1473,6 +1473,8 @@ export interface components {
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
+                /** @description The part of `amountMinor` that movements have paid. Stating another payment leaves it alone. */
+                readonly movedMinor?: number;
                 /** @description What the buyer has yet to pay for this order, if anything. */
                 readonly unpaidMinor?: number;
                 /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. */

@@ -889,6 +889,7 @@ export function parseCashBookRow(value: unknown) {
 
 export const optionalOfPurchase_payments = {
   reference: f.text,
+  movedMinor: f.integer,
   unpaidMinor: f.integer,
   unpaidUnknown: f.flag,
 };

@@ -17,7 +17,6 @@ import {
   uncollectedAmount,
 } from "./order-payment.ts";
 import { isPayable, payableDifference } from "./payable.ts";
-import { providerRefundOf } from "./provider-refund.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -94,6 +93,10 @@ function entriesOf(state: OrderState): readonly Entry[] {
   }));
   return [charge, ...new Set(refunds.values()), ...movements];
 }
+
+/** The part of a debt that the provider refunds: what the shop owes, as far as the provider holds money. */
+const providerRefundOf = (debtMinor: number, heldMinor: number): number =>
+  Math.min(Math.max(0, -debtMinor), heldMinor);
 
 /**
  * Works out the debt from the market's records alone. A refund first lowers what the buyer owes, and the provider pays

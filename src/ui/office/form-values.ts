@@ -23,7 +23,7 @@ export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: 
 /** Describes the money that a request moves outside the provider. `method` may be another choice, which has none. */
 export const movementFromForm = (method: string | undefined, { movementReference }: FormValues) =>
   method === "cash" || method === "bank" || method === "chargeback"
-    ? { movement: { method, ...(movementReference && { reference: movementReference }) } }
+    ? { movement: { method, ...(movementReference && { reference: movementReference }) } as const }
     : {};
 
 /** The forms for exchanges and for sell orders lack the field `paidBack`. */

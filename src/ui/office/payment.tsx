@@ -96,9 +96,9 @@ export function PaidFields(props: {
   );
 }
 
-/** Whether `elsewhere` was stated, so that another statement takes it out of the cash book. Movements would stay. */
-const isStatedElsewhere = ({ paid, movedMinor }: Payment): boolean =>
-  paid === "elsewhere" && movedMinor === undefined;
+/** What another statement takes out of the cash book. Movements stay. */
+const statedElsewhere = ({ paid, amountMinor, movedMinor = 0 }: Payment): number =>
+  paid === "elsewhere" ? Math.abs(amountMinor - movedMinor) : 0;
 
 function CardAmountField({ payment }: { readonly payment: Payment }): JSX.Element | false {
   const { decimals } = useOffice().caller;
@@ -155,8 +155,8 @@ export function PaymentDialog({
         payment.reference !== reference &&
         chargedMinor > 0 &&
         `This replaces the payment “${payment.reference}”. It does not add to it.`,
-      isStatedElsewhere(payment) &&
-        `This takes the ${money(Math.abs(payment.amountMinor))} that were entered as paid out of the cash book. If they did change hands, enter them again with “Record money”.`,
+      statedElsewhere(payment) > 0 &&
+        `This takes the ${money(statedElsewhere(payment))} that were entered as paid out of the cash book. If they did change hands, enter them again with “Record money”.`,
       mayPayOut &&
         !sharing &&
         "Your payout program may then pay the refunds that are still open. If the buyer got that money in another way, first press “Correct” beside the refund.",
@@ -206,7 +206,7 @@ export function PaymentDialog({
         ways={ways}
       />
       {chargedMinor > 0 && <CardAmountField payment={payment} />}
-      {isStatedElsewhere(payment) && <FormerMethodField name="method" />}
+      {statedElsewhere(payment) > 0 && <FormerMethodField name="method" />}
       <NoteField />
     </DialogButton>
   );

@@ -73,6 +73,10 @@ const payment = reply(
   },
   {
     reference: string,
+    movedMinor: describe(
+      "The part of `amountMinor` that movements have paid. Stating another payment leaves it alone.",
+      integer,
+    ),
     unpaidMinor: describe("What the buyer has yet to pay for this order, if anything.", integer),
     unpaidUnknown: describe(
       "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to.",

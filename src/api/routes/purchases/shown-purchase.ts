@@ -55,6 +55,7 @@ function figuresOf(purchase: PurchaseOrders, sharers: readonly number[]) {
       amountMinor: paymentAmount(state),
       paid: paymentWay(state, parentOf(states, state)) ?? ("unstated" as const),
       ...paymentByMovements(state),
+      movedMinor: paymentByMovements(state) && movedAmount([state]),
       reference: currentReference(state),
       unpaidMinor: unpaid === "unknown" ? undefined : unpaid,
       unpaidUnknown: unpaid === "unknown" || undefined,
