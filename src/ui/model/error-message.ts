@@ -79,9 +79,12 @@ const wordingsByReason: Readonly<
 > = {
   malformed: rangeText,
   "period-reversed": "The sale would end before it begins. Correct one of its two times.",
-  "payment-not-applicable": ({ obstacle, availableMinor }, money) =>
+  "movement-refused": ({ availableMinor = 0 }, money) =>
+    money && `The amount can be at most ${money(availableMinor)}, because other payments cover the rest.`,
+  "payment-not-applicable": ({ obstacle }) =>
     ({
-      "exceeds-charge": `The payment is more than this order can take${money && availableMinor !== undefined ? `, which is ${money(availableMinor)}` : ""}. If it paid several orders, enter each order's share on that order.`,
+      "exceeds-charge":
+        "The amount is more than this order costs. If the payment is also for an exchange's order, enter each order's share on that order.",
       "has-movements":
         "This order has money that was entered with “Record money”, so enter further money there.",
     })[obstacle ?? ""],

@@ -355,11 +355,11 @@ testGuide(
     const [[inDecember, cashInDecember] = [], [, cashInJanuary] = []] = staff.figures();
     await staff.open("Cash book");
     await staff.see(`#0 ben Installment Bank €${cashInJanuary}`);
-    await staff.see(`${staff.label("Net")} €${cashInJanuary}`);
+    for (const total of ["Bank", "Net"]) await staff.see(`${staff.label(total)} €${cashInJanuary}`);
     await staff.see(staff.label("Settled by hand, and not in the totals"));
     await staff.see("#1 eve The buyer owed €100.00");
     await staff.open("Last month");
-    await staff.see(`#0 ben Payment Cash €${cashInDecember}`);
+    await staff.see(`#0 ben Payment ${staff.label("Cash")} €${cashInDecember}`);
     const amounts = async (button: string): Promise<readonly number[]> => {
       const [headings = [], ...rows] = parseRows(await staff.download(button));
       return rows.map((row) => Number(row[headings.indexOf(staff.quote("amount"))]));
