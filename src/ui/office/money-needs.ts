@@ -141,25 +141,6 @@ const shopDebtRow = (purchase: Purchase, amount: string): Row =>
         "record-money",
       ];
 
-/** A program reports only that it cannot read the payments, so all ids are named unless one is missing. */
-function noPaymentRow(purchase: Purchase, amount: string | false): Row {
-  const { unreferencedOrders, references } = purchase;
-  const cause =
-    unreferencedOrders.length > 0
-      ? `payment of #${unreferencedOrders.join(", #")} is unknown`
-      : `provider does not know payment “${references.join("” or “")}”`;
-  return [
-    amount ? `Up to ${amount} is in doubt, because the ${cause}.` : `The ${cause}.`,
-    hasErasedPayment(purchase) ? "settle" : "edit-payment",
-  ];
-}
-
-const sharedRow = ({ sharedWith = [] }: Purchase, effect: string): Row => [
-  `${effect}, because the same payment is on #${sharedWith.join(", #")}.`,
-  "edit-payment",
-  "open-order",
-];
-
 /** The row for a need while the balance names no debt. */
 function needRow(
   { reason, amountMinor }: Need,
@@ -168,22 +149,22 @@ function needRow(
   orders: readonly Order[],
 ): Row {
   const [amount, unstated] = [money(amountMinor), unstatedOrder(purchase)];
+  if (unstated !== undefined && ["shortfall", "no-payment", "unconfirmed"].includes(reason)) {
+    const isDifference = unstated !== purchase.orders[0];
+    const wait = isDifference ? ` Up to ${amount} is open. If your shop's program collects it, wait.` : "";
+    return [balanceSentence(purchase, money) + wait, "edit-payment"];
+  }
   switch (reason) {
     case "shortfall":
     case "failed":
     case "refused":
     case "exceeds-payments":
     case "former-payment":
-      return reason === "shortfall" && unstated !== undefined
-        ? [
-            `The provider lacks ${amount}, and it is not recorded how #${unstated} was paid. If your shop's program collects it, wait.`,
-            "edit-payment",
-          ]
-        : [
-            `${amount} is in doubt, so check what the buyer has paid and got back${reason === "former-payment" ? ", also on a former payment" : ""}.`,
-            "edit-payment",
-            "settle",
-          ];
+      return [
+        `${amount} is in doubt, so check what the buyer has paid and got back${reason === "former-payment" ? ", also on a former payment" : ""}.`,
+        "edit-payment",
+        "settle",
+      ];
     case "surplus":
       return [
         `The provider holds ${amount} too much: refund it there, or correct the payment.`,
@@ -196,12 +177,16 @@ function needRow(
         "edit-payment",
       ];
     case "shared":
-      return sharedRow(
-        purchase,
-        amountMinor > 0 ? `Refunds of up to ${amount} wait` : "No refund will be paid out",
-      );
+      return [
+        `${amountMinor > 0 ? `Refunds of up to ${amount} wait` : "No refund will be paid out"}, because the same payment is on #${purchase.sharedWith?.join(", #")}.`,
+        "edit-payment",
+        "open-order",
+      ];
     case "no-payment":
-      return noPaymentRow(purchase, amountMinor > 0 && amount);
+      // A program reports only that it cannot read the payments, so all ids are named.
+      return hasErasedPayment(purchase)
+        ? [`Up to ${amount} is in doubt, because the payment's id is erased.`, "settle"]
+        : [`The provider does not know payment “${purchase.references.join("” or “")}”.`, "edit-payment"];
     case "missing-order":
       return [
         `You may owe up to ${amount}, because order #${purchase.missingOrders[0]} of an exchange is missing.`,
@@ -236,7 +221,6 @@ function needRow(
       ];
     }
     case "unconfirmed":
-      if (unstated !== undefined) return [balanceSentence(purchase, money), "edit-payment"];
       if (purchase.balance?.providerRefundsMinor === undefined)
         return [
           `Refunds of ${amount} are not confirmed, and it is not known who owes what.`,
@@ -294,6 +278,8 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
       "settle",
     ];
   if (need) return needRow(need, purchase, money, orders);
+  // A refund may have been made before it was withdrawn.
+  if (isBalanceKnown && !payout) return [balanceSentence(purchase, money), "mark-refunded"];
   const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
   if (doubtful === undefined) return undefined;
   const sentence = `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`;
