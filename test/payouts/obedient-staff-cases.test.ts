@@ -130,13 +130,17 @@ test("a chargeback of less than the debt, of the debt, or of more is counted onc
 });
 
 test("a payment that arrived only in part is not blamed on a refund alone", async (t) => {
-  const { truth, staff, told, assertEven } = await teapotOrder(t, "too little");
+  const { shop, truth, staff, told, assertEven } = await teapotOrder(t, "too little");
   await truth.payOut();
   assert.match(
     await told(),
     /^The buyer owes €3200, .* or never received\. \[Record money\] \[Record as refund\]$/,
   );
   await staff.followAdvice({ pays: "cash" });
+  await truth.payOut();
+  assert.match(await told(), /Enter the amount that the card really paid\. \[Edit payment\]$/);
+  const [reference] = truth.payments;
+  await shop.ok(`POST /orders/${truth.number}/payment`, { paid: "provider", reference, amountMinor: 3_200 });
   await truth.payOut();
   await assertEven();
 });

@@ -67,7 +67,8 @@ async function perform(staff: ObedientStaff, act: Act): Promise<unknown> {
   // After a settlement by hand, there is no balance to follow, so only further refunds are drawn.
   const isGivenUp = staff.done.has("settle");
   if (kind === "advice") return isGivenUp || (await staff.followAdvice(act));
-  if (kind === "give up") return isGivenUp || (await staff.settleByHand());
+  if (kind === "give up")
+    return (await staff.purchase()).balance?.owedBy === "buyer" && (await staff.settleByHand());
   if (truth.value === 0) return;
   if (kind === "return" || kind === "cancel") return await truth.refund(kind, way === "cash");
   if (kind === "refund")

@@ -141,6 +141,11 @@ const shopDebtRow = (purchase: Purchase, amount: string): Row =>
         "record-money",
       ];
 
+const unknownRow = ({ formerReferences, references }: Purchase, sentence: string): Row =>
+  formerReferences?.some((id) => !references.includes(id))
+    ? [`${sentence} Check the refunds of its former payment, then settle by hand.`, "check-again", "settle"]
+    : [sentence, "check-again", "edit-payment", "settle"];
+
 /** The row for a need while the balance names no debt. */
 function needRow(
   { reason, amountMinor }: Need,
@@ -222,12 +227,10 @@ function needRow(
     }
     case "unconfirmed":
       if (purchase.balance?.providerRefundsMinor === undefined)
-        return [
+        return unknownRow(
+          purchase,
           `Refunds of ${amount} are not confirmed, and it is not known who owes what.`,
-          "check-again",
-          "edit-payment",
-          "settle",
-        ];
+        );
       return (purchase.providerRefundedMinor ?? 0) > purchase.balance.providerRefundsMinor
         ? [balanceSentence(purchase, money), "record-money", "record-refund", "mark-refunded"]
         : [balanceSentence(purchase, money), "mark-refunded", "check-again"];
@@ -282,10 +285,10 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
   if (isBalanceKnown && !payout) return [balanceSentence(purchase, money), "mark-refunded"];
   const doubtful = payments.find(({ unpaidUnknown }) => unpaidUnknown);
   if (doubtful === undefined) return undefined;
-  const sentence = `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`;
-  return purchase.formerReferences?.some((id) => !purchase.references.includes(id))
-    ? [`${sentence} Check the refunds of its former payment, then settle by hand.`, "settle"]
-    : [sentence, "edit-payment", "settle"];
+  return unknownRow(
+    purchase,
+    `#${doubtful.order} is not recorded as fully paid, and what is open is not known.`,
+  );
 }
 
 function rowFor(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
