@@ -19,7 +19,7 @@ const search = loadSearchFunction(htmlAt("search.html"));
 
 test('searching the manual for a common term, such as "refund", ranks a heading of the matching guide first', () => {
   for (const [query, expected] of Object.entries({
-    refund: "docs/amounts.md",
+    refund: "docs/refunds-and-exchanges.md",
     backup: "docs/backups.md",
     upgrade: "docs/upgrade.md",
     HTTPS: "docs/tls.md",
