@@ -8,7 +8,13 @@ import { moneyMoved, payoutPrompted } from "../../market/changes/event-changes.t
 import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { sum } from "../../market/money/allocation/line-shares.ts";
-import { balanceOf, isDebtKnown, replayEntries } from "../../market/money/balance.ts";
+import {
+  type Balance,
+  balanceOf,
+  isDebtKnown,
+  providerRefundedAmount,
+  replayEntries,
+} from "../../market/money/balance.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
 import { movementsOf } from "../../market/money/order-payment.ts";
 import {
@@ -55,6 +61,16 @@ function correctableAmount(states: readonly OrderState[], isIn: boolean): number
   return Math.min(-sum(standing), heldMinor > 0 ? debtMinor : Number.POSITIVE_INFINITY);
 }
 
+/** What the buyer owes, or, if negative, the shop. It includes what the provider is known to have refunded in excess. */
+function netDebt(
+  states: readonly OrderState[],
+  { owedBy, amountMinor = 0, providerRefundsMinor }: Balance,
+): number {
+  const excessMinor =
+    (providerRefundedAmount(states) ?? 0) - (providerRefundsMinor ?? Number.POSITIVE_INFINITY);
+  return (owedBy === "shop" ? -amountMinor : amountMinor) + Math.max(0, excessMinor);
+}
+
 /** The largest amount that may move, and what forbids more. */
 function limitOf(
   purchase: PurchaseOrders,
@@ -73,7 +89,9 @@ function limitOf(
       availableMinor: Math.max(0, correctableAmount(states, isIn)),
     } as const;
   const balance = balanceOf(purchase, sharers.length > 0);
-  const availableMinor = balance.owedBy === (isIn ? "buyer" : "shop") ? (balance.amountMinor ?? 0) : 0;
+  const availableMinor = isDebtKnown(states, balance)
+    ? Math.max(0, Math.sign(amountMinor) * netDebt(states, balance))
+    : 0;
   const mayProviderPay = balance.providerRefundsMinor || latestOutcome(states)?.reason === "transferring";
   const ordinary = isDebtKnown(states, balance) ? "exceeds-debt" : "unknown-balance";
   return { obstacle: !isIn && mayProviderPay ? "provider-refunds" : ordinary, availableMinor } as const;

@@ -70,6 +70,8 @@ describe("adjustments (shipping charges, discounts, fees and taxes)", { concurre
     const order = { name: "FishCo", quantity: 1 };
     const discount = { adjustments: [{ kind: "discount", amountMinor: -1 }] };
     await refused("unauthorized", "POST /orders", { ...order, ...discount });
+    for (const paid of ["elsewhere", "unpaid"])
+      await refused("unauthorized", "POST /orders", { ...order, paid });
     await refused("unauthorized", "POST /orders/batch", { orders: [order, { ...order, ...discount }] });
     await refused("unauthorized", `POST /holds/${(await ok("POST /holds", order)).id}/confirm`, discount);
   });

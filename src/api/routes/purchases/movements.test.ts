@@ -122,6 +122,19 @@ test("a card's payment is accepted after the buyer has handed back a refund in c
   assert.equal((await purchase()).providerBalanceMinor, 11_500);
 });
 
+test("without a program, the buyer can hand back what a marked refund has paid in excess", async (t) => {
+  const { ok, buy, move, obstacleTo, report, purchase } = await openShop(t);
+  await buy({ reference: "pi_1" });
+  await ok("POST /orders/0/refunds", { refundMinor: 2_000 });
+  await report({ outcome: "settled", amountMinor: 0 });
+  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 500 });
+  assert.deepEqual(await obstacleTo(1_501), ["exceeds-debt", 1_500]);
+  await move(1_500);
+  assert.deepEqual(await obstacleTo(1), ["exceeds-debt", 0]);
+  const { providerBalanceMinor, need } = await purchase();
+  assert.deepEqual([providerBalanceMinor, need], [8_000, undefined]);
+});
+
 test("a card refund that is corrected to cash is a refund in the cash book, and its withdrawal a correction", async (t) => {
   const { ok, buy, cashBook } = await openShop(t);
   await buy({ reference: "pi_1" });
