@@ -67,7 +67,7 @@ test("an erased customer is gone from every replica, even one that was down duri
   await call(`${market.url}/orders/1202/payment`, { body: { paid: "unpaid" } });
   writeFileSync(`${market.replicaDirectory("order-1")}/orders.sqlite.set-aside-1`, "ed");
   const debtor = await market.run("forget-customer", "ed", "--if-settled");
-  assert.match(debtor.stderr, /#1202: unpaid, the buyer owes \d+/);
+  assert.match(debtor.stderr, /#1202: shortfall, the buyer owes \d+/);
   for (const text of [debtor.stderr, (await market.run("doctor")).stdout])
     assert.match(text, /KiB: rm -r \S+order-1\/orders\.sqlite\.set-aside-1/);
   assert.match(debtor.stdout, /erased from 1 order/);
