@@ -1,5 +1,5 @@
 /**
- * The manual's payout programs of 1.0 and today follow unpaid orders, set-offs and stated amounts.
+ * The manual's payout programs of 1.0 and today follow unpaid orders, set-offs, stated amounts and movements.
  * The law: after each act, Stripe has refunded exactly what the buyer has paid beyond the value that they keep.
  */
 import assert from "node:assert/strict";
@@ -26,6 +26,10 @@ const histories = [
   "paid 100, refund 20, exchange 110, refund 10, card 20, correct 0, refund 15",
   "paid 100, exchange 130, refund 20, card 10, refund 15",
   "paid 100, exchange 130, refund 20, cash 10, refund 15",
+  "unpaid 100, card 40, take 60, refund 20",
+  "unpaid 100, card 40, take 60, till 20",
+  "unpaid 100, take 30, card 70, refund 80, give 10",
+  "unpaid 100, take 30, refund 100, give 30",
 ];
 
 /** The acts of staff on one purchase, and books that take no amount from the market. */
@@ -44,6 +48,10 @@ function actsOf({ market, ...shop }: StripeShop) {
   function takeOff(amount: number): void {
     books.value -= amount;
     lastRefund = amount;
+  }
+  function move(amountMinor: number): Promise<number> {
+    books.cash += amountMinor;
+    return done(market.recordMovement(newest(), { amountMinor, method: "cash" }));
   }
   const acts: Record<string, (...amounts: number[]) => Promise<unknown>> = {
     async paid(price) {
@@ -70,6 +78,15 @@ function actsOf({ market, ...shop }: StripeShop) {
     cash(amountMinor) {
       books.cash += amountMinor;
       return done(market.setPayment(newest(), { paid: "elsewhere", amountMinor }));
+    },
+    take: (amountMinor) => move(amountMinor),
+    give: (amountMinor) => move(-amountMinor),
+    till(refundMinor) {
+      books.cash -= refundMinor;
+      takeOff(refundMinor);
+      return done(
+        market.refundOrder(newest(), { refundMinor, paidElsewhere: true, movement: { method: "cash" } }),
+      );
     },
     refund(amount) {
       takeOff(amount);

@@ -1,0 +1,301 @@
+/**
+ * Drawn histories of a shop that takes cards, cash and transfers. The judge is counter-books.ts. The laws:
+ * 1. For each method, the cash book's rows add up to what the till or the bank account has gained.
+ * 2. The provider should hold the charge, less the money outside it.
+ * 3. A known balance equals the books, once the provider has refunded what it names. Whatever is owed is listed.
+ * 4. No program pays more than is due. So it pays nothing twice, and nothing that staff have handed over.
+ * 5. Movements and card refunds alone make buyer and shop even, and take the purchase off the list.
+ */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import fc from "fast-check";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { BazaarClient, type PaymentProvider } from "../../src/client/index.ts";
+import { present } from "../../src/lib/assert.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { dayMs } from "../../src/lib/iso-time.ts";
+import type { Method } from "./counter-books.ts";
+import { CounterStaff, type Manner } from "./counter-staff.ts";
+import { checkOutRelease, needsRelease, type Release } from "./old-release.ts";
+import { sum } from "./provider-books.ts";
+import { type Item, openShop, type Shop } from "./true-books.ts";
+
+/** What becomes of a program's request for a refund. */
+type Fate = "paid" | "failed" | "refused" | "reply lost" | "request lost";
+
+const items = fc.constantFrom<Item>("teapot", "vase", "cup");
+const manners: fc.Arbitrary<Manner> = fc.record({
+  way: fc.constantFrom("later", "later", "card", "card", "cash", "bank"),
+  losesReplies: fc.boolean(),
+  omitsFields: fc.boolean(),
+  slip: fc.constantFrom(undefined, undefined, "method", "amount"),
+});
+const acts = fc.record({
+  kind: fc.oneof(
+    {
+      weight: 8,
+      arbitrary: fc.constantFrom("in", "in", "card", "out", "refund", "refund", "exchange", "correct"),
+    },
+    { weight: 1, arbitrary: fc.constantFrom("return", "cancel") },
+  ),
+  item: items,
+  amount: fc.constantFrom(500, 100, 1_000, 1_400, 2_000, 4_600),
+  method: fc.constantFrom<Method>("cash", "bank", "chargeback"),
+  manner: manners,
+  fate: fc.constantFrom<Fate>("paid", "paid", "failed", "refused", "reply lost", "request lost"),
+  /** Whether the program, or staff in the dashboard, get to this act before the next. */
+  isPaidOut: fc.boolean(),
+});
+type Act = typeof acts extends fc.Arbitrary<infer Value> ? Value : never;
+
+const plain = (way: Manner["way"]): Manner => ({
+  way,
+  losesReplies: false,
+  omitsFields: false,
+  slip: undefined,
+});
+
+const act = (kind: Act["kind"], amount: Act["amount"], fate: Fate = "paid"): Act => ({
+  kind,
+  amount,
+  fate,
+  item: "vase",
+  method: "cash",
+  manner: plain("later"),
+  isPaidOut: true,
+});
+
+/** Histories that few draws would miss. Each says how the teapot is paid at first, and what follows. */
+const knownHistories: readonly (readonly [Manner["way"], ...Act[]])[] = [
+  [
+    "later",
+    act("card", 4_600),
+    act("in", 1_400),
+    act("refund", 2_000),
+    act("out", 1_000),
+    act("cancel", 100),
+  ],
+  ["later", act("in", 2_000), act("cancel", 100), act("out", 2_000)],
+  ["card", act("refund", 2_000, "failed"), act("out", 500), act("refund", 1_000), act("out", 2_000)],
+  ["card", act("refund", 2_000, "reply lost"), act("out", 2_000)],
+  ["card", act("refund", 2_000), act("correct", 1_000)],
+  ["card", act("refund", 2_000), act("correct", 100), act("in", 1_000), act("cancel", 100)],
+  [
+    "card",
+    act("refund", 2_000),
+    act("correct", 100),
+    act("in", 2_000),
+    act("exchange", 100),
+    act("card", 2_000),
+  ],
+];
+
+class PageEnd extends Error {}
+class ProviderOutage extends Error {}
+
+/** A payout program that reads one page of the feed whenever it is run. So it checks only what has woken it. */
+function steppedProgram(client: BazaarClient): (provider: PaymentProvider) => Promise<void> {
+  let stored: string | undefined;
+  const position = {
+    read: () => stored,
+    write(next: string): never {
+      stored = next;
+      throw new PageEnd();
+    },
+  };
+  return async (provider) => {
+    const errors: unknown[] = [];
+    const onError = (error: unknown): void => void errors.push(error);
+    await assert.rejects(client.runPayouts(provider, { position, retryMs: 0, onError }), PageEnd);
+    for (const error of errors) if (!(error instanceof ProviderOutage)) throw error;
+  };
+}
+
+interface Stage {
+  readonly shop: Shop;
+  readonly program: ReturnType<typeof steppedProgram> | undefined;
+}
+
+/** One purchase, on a day of its own. */
+class History {
+  readonly staff: CounterStaff;
+  readonly #stage: Stage;
+  readonly #startMs: number;
+  #act: Pick<Act, "fate" | "isPaidOut"> = { fate: "paid", isPaidOut: true };
+
+  constructor(stage: Stage, day: number, isTaxed: boolean) {
+    [this.#stage, this.#startMs] = [stage, Date.parse("2026-12-29") + day * dayMs];
+    stage.shop.world.market.wallClock = this.#startMs;
+    this.staff = new CounterStaff(stage.shop, isTaxed, () => this.#runProgram());
+  }
+
+  /** Checks law 4. */
+  async #runProgram(): Promise<void> {
+    const [{ shop, program }, { fate, isPaidOut }, { books, met }] = [this.#stage, this.#act, this.staff];
+    if (program === undefined || !isPaidOut) return;
+    const api = shop.books.api(fate === "failed" ? "failed" : "paid");
+    await program({
+      ...api,
+      async refund(payment, amountMinor, key) {
+        assert.ok(books.payments.includes(payment), `${amountMinor} went to a stranger`);
+        assert.ok(
+          amountMinor <= -books.debtMinor,
+          `${amountMinor} was sent, but ${-books.debtMinor} was due`,
+        );
+        met.add(`transfer ${fate}`);
+        if (fate !== "refused" && fate !== "request lost") await api.refund(payment, amountMinor, key);
+        if (fate.endsWith("lost")) throw new ProviderOutage();
+      },
+    });
+  }
+
+  async #payOut(): Promise<void> {
+    if (this.#stage.program) await this.#runProgram();
+    else if (this.#act.isPaidOut) await this.staff.refundInDashboard();
+  }
+
+  async #isListed(): Promise<boolean> {
+    const { purchases } = await this.#stage.shop.market.purchasesInNeed({
+      order: present(this.staff.orders[0], "an order"),
+    });
+    return purchases.length > 0;
+  }
+
+  /** Checks laws 2 and 3. */
+  async #checkPurchase(): Promise<void> {
+    const { books } = this.staff;
+    const { balance, providerBalanceMinor } = await this.staff.purchase();
+    assert.equal(
+      providerBalanceMinor,
+      books.chargeMinor - books.outsideMinor,
+      "what the provider should hold",
+    );
+    if (books.debtMinor !== 0) assert.ok(await this.#isListed(), `a debt of ${books.debtMinor} is listed`);
+    const { owedBy, amountMinor = 0, providerRefundsMinor } = present(balance, "a balance");
+    if (owedBy === "unknown" && providerRefundsMinor === undefined) return;
+    assert.equal(
+      owedBy === "shop" ? -amountMinor : amountMinor,
+      books.debtMinor + (providerRefundsMinor ?? books.refundedMinor) - books.refundedMinor,
+      JSON.stringify(balance),
+    );
+  }
+
+  /** Checks law 1. */
+  async #checkCashBook(): Promise<void> {
+    await this.staff.reconcile();
+    const [since, until] = [this.#startMs, this.#startMs + dayMs].map((ms) => new Date(ms).toISOString());
+    const rows: { method: string; amountMinor: number }[] = await this.#stage.shop.ok(
+      `GET /reports/cash-book?since=${since}&until=${until}&limit=1000`,
+    );
+    for (const [method, gain] of Object.entries({ ...this.staff.books.gains, unspecified: 0 }))
+      assert.equal(sum(rows.map((row) => (row.method === method ? row.amountMinor : 0))), gain, method);
+  }
+
+  async #change({ kind, item, amount, method }: Act): Promise<unknown> {
+    const { staff } = this;
+    if (kind === "in") return await staff.tryMovement(amount, method === "chargeback" ? "cash" : method);
+    if (kind === "out") return await staff.tryMovement(-amount, method);
+    if (kind === "card") return await staff.takeCard(amount);
+    if (staff.valueMinor === 0) return;
+    if (kind === "exchange") return await staff.exchange(item);
+    // The smallest amount stands for a withdrawal.
+    if (kind === "correct") return await staff.correctRefund(amount === 100 ? 0 : amount);
+    if (kind === "refund") return amount < staff.valueMinor && (await staff.refund(amount));
+    return await staff.refund(kind);
+  }
+
+  async perform(act: Act): Promise<void> {
+    [this.#act, this.staff.manner] = [act, act.manner];
+    await this.#change(act);
+    await this.#checkPurchase();
+    await this.#payOut();
+    await this.#checkPurchase();
+    if (act.kind === "out") await this.#checkCashBook();
+  }
+
+  /** Checks law 5. */
+  async finish(method: Method): Promise<void> {
+    this.#act = { fate: "paid", isPaidOut: true };
+    await this.#payOut();
+    if (await this.staff.evenOut(method)) await this.#payOut();
+    await this.#checkCashBook();
+    await this.#checkPurchase();
+    const { balance } = await this.staff.purchase();
+    assert.deepEqual(
+      { debtMinor: this.staff.books.debtMinor, balance, isListed: await this.#isListed() },
+      { debtMinor: 0, balance: { owedBy: "nobody" }, isListed: false },
+    );
+  }
+}
+
+/** Returns the notable cases that the histories have met. */
+async function checkLaws(
+  t: TestContext,
+  program: Release | "today" | undefined,
+): Promise<ReadonlySet<string>> {
+  const Client: typeof BazaarClient =
+    program === "1.0"
+      ? (await import(`${checkOutRelease(t, program)}src/client/index.ts`)).BazaarClient
+      : BazaarClient;
+  async function openStage(): Promise<Stage> {
+    const shop = await openShop(t);
+    const client = new Client({ url: shop.world.url });
+    t.after(() => client.close());
+    return { shop, program: program && steppedProgram(client) };
+  }
+  const met = new Set<string>();
+  let [evenStage, day]: [Stage | undefined, number] = [undefined, 0];
+  const property = fc.asyncProperty(
+    fc.record({ item: items, manner: manners, isTaxed: fc.boolean() }),
+    fc.array(acts, { minLength: 1, maxLength: 12, size: "max" }),
+    fc.constantFrom<Method>("cash", "bank"),
+    async ({ item, manner, isTaxed }, drawn, method) => {
+      const stage = evenStage ?? (await openStage());
+      evenStage = undefined;
+      const history = new History(stage, day++, isTaxed);
+      history.staff.manner = manner;
+      await history.staff.buy(item);
+      for (const act of drawn) await history.perform(act);
+      await history.finish(method);
+      for (const name of history.staff.met) met.add(name);
+      // The shop has 50 units of each item.
+      if (stage.shop.world.market.orders.length < 35) evenStage = stage;
+    },
+  );
+  const examples = knownHistories.map(
+    ([way, ...known]): [{ item: Item; manner: Manner; isTaxed: boolean }, Act[], Method] => [
+      { item: "teapot", manner: plain(way), isTaxed: false },
+      known,
+      "cash",
+    ],
+  );
+  await fc.assert(property, { examples, numRuns: examples.length + byDepth(4, 30, 500), seed: testSeed });
+  return met;
+}
+
+const everywhere = [
+  ...["cash in", "bank in", "cash out", "bank out", "chargeback out", "a part by card"],
+  ...["corrected amount", "corrected method", "corrected refund", "exceeds-debt", "provider-refunds"],
+  ...["lost reply", "no paidElsewhere", "no adjustments"],
+];
+const transfers = ["paid", "failed", "refused", "reply lost", "request lost"].map(
+  (fate) => `transfer ${fate}`,
+);
+
+for (const [name, program, expected] of [
+  ["without a payout program", undefined, [...everywhere, "marked settled", "marked shortfall"]],
+  ["with a payout program", "today", [...everywhere, ...transfers]],
+  ["with the payout program of 1.0", "1.0", [...everywhere, ...transfers]],
+] as const)
+  test(
+    `till, bank and provider equal the market's books, ${name}`,
+    program === "1.0" ? needsRelease(program) : {},
+    async (t) => {
+      const met = await checkLaws(t, program);
+      // Only a full run draws enough histories to meet each of these whatever the seed.
+      assert.deepEqual(
+        byDepth<readonly string[]>([], [], expected).filter((each) => !met.has(each)),
+        [],
+      );
+    },
+  );
