@@ -40,15 +40,13 @@ const amounts = [
 export const generator: CommandGenerator<typeof payouts | typeof movements> = {
   "move-money": {
     weight: 2,
-    arbitrary: fc
-      .tuple(target, fc.constantFrom(...amounts))
-      .map(([named, amount]) => ({
-        kind: "move-money",
-        ...named,
-        ...amount,
-        sharers: [],
-        blockedPayments: [],
-      })),
+    arbitrary: fc.tuple(target, fc.constantFrom(...amounts)).map(([named, amount]) => ({
+      kind: "move-money",
+      ...named,
+      ...amount,
+      sharers: [],
+      blockedPayments: [],
+    })),
   },
   "set-payment": {
     weight: 2,
