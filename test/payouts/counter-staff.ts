@@ -222,10 +222,17 @@ export class CounterStaff {
     const path = `${this.#path}/movements`;
     const excessMinor = this.manner.slip === "amount" && amountMinor > 0 ? typoMinor : 0;
     const typed = { amountMinor: amountMinor + excessMinor, method: this.#typedMethod(method) };
-    const optional = this.manner.omitsFields
-      ? {}
-      : { reference: "slip 8", version: (await this.purchase()).version };
+    const { version, balance, payout } = await this.purchase();
+    const optional = this.manner.omitsFields ? {} : { reference: "slip 8", version };
+    const { debtMinor, refundedMinor } = this.books;
+    const laterDebtMinor = debtMinor + (balance?.providerRefundsMinor ?? refundedMinor) - refundedMinor;
+    const owedMinor = amountMinor > 0 ? Math.max(debtMinor, laterDebtMinor) : -laterDebtMinor;
     const refusal = await this.#send(path, { ...typed, ...optional }, () => {
+      assert.ok(
+        Math.abs(typed.amountMinor) <= owedMinor,
+        `${typed.amountMinor} moved, but ${owedMinor} was owed`,
+      );
+      assert.notEqual(payout?.reason, "transferring");
       this.#move(amountMinor, method, typed.method);
       this.met.add(`${method} ${amountMinor > 0 ? "in" : "out"}`);
     });

@@ -5,6 +5,7 @@
  * 3. A known balance equals the books, once the provider has refunded what it names. Whatever is owed is listed.
  * 4. No program pays more than is due. So it pays nothing twice, and nothing that staff have handed over.
  * 5. Movements and card refunds alone make buyer and shop even, and take the purchase off the list.
+ * 6. A movement is accepted only up to the debt that the provider's refunds leave, and never during a transfer.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
