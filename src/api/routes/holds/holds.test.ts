@@ -292,7 +292,8 @@ test("hold requests since the last change of metadata get their first replies ag
     const late = await world.post(`${path}/confirm`, { ifExpired: "retake", reference: "late" });
     if (statusAndReason(late)[1] === "refund-due") refunds++;
   }
-  assert.equal(refunds, 4);
+  // Four holds of the retired item cannot be taken again, and four were confirmed with another payment.
+  assert.equal(refunds, 8);
   for (const repeat of repeats) await repeat();
   advanceClock(world, 24 * 60 * 60 + 1);
   for (const repeat of repeats) await repeat();
