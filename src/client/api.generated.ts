@@ -253,6 +253,8 @@ export interface components {
             readonly reference?: string;
             readonly customer?: string;
             readonly adjustments?: readonly components["schemas"]["Adjustment"][];
+            /** @description True if an included tax without `line` and `of` is in every price that has no tax of its own. In orders of release 1.0 and earlier, it is in the goods only. */
+            readonly spreadsIncludedTax?: boolean;
             /** @description What the buyer was charged for the goods and the adjustments together. If the field is absent, the charge equals `totalMinor`. */
             readonly grandTotalMinor?: number;
             /** @description The amount that the order's cancellation refunds. The change feed shows 0 here if that refund was paid outside the payment provider, so that your programs do not pay it again. */
@@ -275,7 +277,7 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/reference/reversals.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
+            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/payouts.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price. */
             readonly owedMinor?: number;
@@ -297,7 +299,7 @@ export interface components {
              * @enum {string}
              */
             readonly paid?: "provider" | "elsewhere" | "unpaid";
-            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. */
+            /** @description The total that was paid for the order, if you have stated it in the field `amountMinor` of `POST /orders/{number}/payment`. If `paid` is `elsewhere`, it includes the order's movements. */
             readonly paidMinor?: number;
             /** @description The reference with which the order was placed, if `reference` was corrected later. */
             readonly originalReference?: string;
@@ -320,9 +322,9 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/reference/reversals.md). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). */
+            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). */
             readonly warnings?: readonly string[];
-            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/reference/refunds.md#when-more-has-happened-since-the-mistake). */
+            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/payouts.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
                 /** @description The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`. */
                 readonly refundId: number;
@@ -369,11 +371,17 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             readonly sku: string;
             readonly quantity: number;
@@ -408,11 +416,17 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
@@ -445,11 +459,17 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
         } | {
             readonly name: string;
             readonly quantity: number;
@@ -531,6 +551,7 @@ export interface components {
             readonly refundMinor?: number;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -663,10 +684,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
             /** @description The amount that the buyer paid. If the goods and adjustments add up to another amount, the request is refused. */
             readonly grandTotalMinor?: number;
@@ -884,10 +905,46 @@ export interface components {
             readonly reference?: string;
             /** @description The total paid for this order so far, which must not exceed what the order costs. You can send it only with `paid: elsewhere` or with a `reference`. It replaces any amount that you stated earlier. If you record a payment and have never stated an amount, the order counts as fully paid. */
             readonly amountMinor?: number;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
             readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "amountMinor": 1,
+         *       "method": "cash"
+         *     }
+         */
+        readonly NewMovement: {
+            /** @description What the shop has received, or, if negative, paid out. It cannot be 0, or more than is owed. */
+            readonly amountMinor: number;
+            /**
+             * @description How the money moved. The cash book lists it under this method.
+             * @enum {string}
+             */
+            readonly method: "cash" | "bank" | "chargeback";
+            /** @description Your label for the money, such as the bank's reference for a transfer. */
+            readonly reference?: string;
+            /** @description If true, this takes back earlier movements that were entered by mistake. For example, -500 takes back 5.00 that never came in. */
+            readonly correction?: boolean;
+            /**
+             * @description The method under which `amountMinor` was booked by mistake. The cash book then moves it to `method`, and no balance changes.
+             * @enum {string}
+             */
+            readonly formerMethod?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The `version` that the purchase (the order with its exchanges) had when you read it. */
+            readonly version?: number;
+            /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
+            readonly ifRevision?: number;
+            /** @description Your reason for the change. The change feed shows this note. */
+            readonly note?: string;
+        };
+        readonly MovementDetails: {
+            /** @enum {string} */
+            readonly method: "cash" | "bank" | "chargeback";
+            readonly reference?: string;
         };
         /**
          * @example {
@@ -918,11 +975,11 @@ export interface components {
              */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
             /**
-             * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
+             * @description Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
             readonly amountMinor: number;
             /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
@@ -1392,7 +1449,7 @@ export interface components {
             /** @description Orders of this purchase that the reply leaves out, because they were lost when a backup was restored, or because the purchase has more than 200 orders. */
             readonly missingOrders: readonly number[];
             readonly balance?: components["schemas"]["Balance"];
-            /** @description The customer of the purchase's first order. Only lists of purchases have this field. */
+            /** @description The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field. */
             readonly customer?: string;
             /**
              * Format: date-time
@@ -1400,7 +1457,7 @@ export interface components {
              */
             readonly placedAt?: string;
             /**
-             * @description Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.
+             * @description Who makes card refunds, if the setting `card-refunds` states it.
              * @enum {string}
              */
             readonly cardRefunds?: "program" | "staff";
@@ -1419,11 +1476,15 @@ export interface components {
                  */
                 readonly paid: "provider" | "elsewhere" | "unpaid" | "unstated";
                 readonly reference?: string;
+                /** @description The part of `amountMinor` that movements have paid. Stating another payment leaves it alone. */
+                readonly movedMinor?: number;
                 /** @description What the buyer has yet to pay for this order, if anything. */
                 readonly unpaidMinor?: number;
                 /** @description True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to. */
                 readonly unpaidUnknown?: boolean;
             }[];
+            /** @description The sum of what `POST /orders/{number}/movements` has recorded for the purchase: the money that came in, less the money that went out. It is absent if that is 0. */
+            readonly movedMinor?: number;
             /** @description The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field. */
             readonly formerReferences?: readonly string[];
             /** @description The numbers of up to 20 orders that do not belong to this purchase, but name one of its payments as their reference. The list can include an order that was lost when the market was restored from a backup. */
@@ -1432,6 +1493,8 @@ export interface components {
             readonly payableMinor?: number;
             /** @description The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards. */
             readonly confirmedMinor?: number;
+            /** @description What the provider had refunded in all when your payout program or staff last recorded the outcome `settled`. What is still due is `balance.providerRefundsMinor` less this amount. The field is absent if it is 0, or has become doubtful, for example because a transfer has failed since. */
+            readonly providerRefundedMinor?: number;
             /** @description Present if staff have recorded that they paid or collected all that was owed. It describes the latest such record. */
             readonly settledByHand?: {
                 /** Format: date-time */
@@ -1448,7 +1511,7 @@ export interface components {
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
@@ -1458,7 +1521,7 @@ export interface components {
                 /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
                 /**
-                 * @description Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).
+                 * @description Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
@@ -1470,11 +1533,11 @@ export interface components {
             /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
             readonly need?: {
                 /**
-                 * @description What is wrong (docs/reference/payouts.md#reasons).
+                 * @description What is wrong (docs/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
                 readonly amountMinor: number;
             };
         };
@@ -1500,6 +1563,7 @@ export interface components {
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description If true, the refund is divided anew among goods, shipping and fees, even if its amount stays the same. Use it for a refund that the reply to an earlier correction listed in `misallocated`. Default: false. */
             readonly reallocate?: boolean;
             /** @description Suppose that you refund 5.00 of a mug's price of 12.50. The buyer later returns the mug, and gets the other 7.50. If you then correct the 5.00 to 1.00, the buyer is 4.00 short, so Bazaar adds a refund of 4.00. If this field is true, such an added refund counts as paid outside the payment provider. Default: false. */
@@ -1528,7 +1592,12 @@ export interface components {
             readonly customer?: string;
             /** @description What the shop received, or, if negative, paid out. A settlement has no amount. */
             readonly amountMinor?: number;
-            /** @description The refund's reference, such as a chargeback's id. */
+            /**
+             * @description How the money moved. It is `unspecified` if the request did not say. A settlement has no method.
+             * @enum {string}
+             */
+            readonly method?: "cash" | "bank" | "chargeback" | "unspecified";
+            /** @description The movement's reference, or else the refund's, such as a bank transfer's id. */
             readonly reference?: string;
             readonly settled?: components["schemas"]["Balance"];
             readonly by?: components["schemas"]["Actor"];
@@ -1645,10 +1714,11 @@ export interface components {
             readonly of?: "goods" | "shipping" | "fee";
             /** @description The index of the order's line that is refunded, counted from 0. Send either this or `of`. */
             readonly line?: number;
-            /** @description Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`. */
+            /** @description Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, you must also send `paidElsewhere`. */
             readonly reference?: string;
             /** @description Whether the buyer got the money without your payment provider: as cash, a bank transfer or a chargeback. */
             readonly paidElsewhere?: boolean;
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -1714,10 +1784,10 @@ export interface components {
                 /** @description For a tax: the amount on which it was charged, without the tax. */
                 readonly taxableMinor?: number;
                 /**
-                 * @description Send `shipping` if this discount or tax belongs to the shipping charge.
+                 * @description Send `shipping` if this discount or tax belongs to the shipping charge. A tax can also name the `goods`, or the whole `order` with its shipping and fees.
                  * @enum {string}
                  */
-                readonly of?: "shipping";
+                readonly of?: "shipping" | "goods" | "order";
             }[];
             /** @description The amount that you expect the buyer to pay, or to get back if it is negative. If Bazaar computes another amount, the request is refused. */
             readonly differenceMinor?: number;
@@ -1725,6 +1795,12 @@ export interface components {
             readonly offer?: string;
             /** @description Whether the exchange's price difference is paid or refunded outside the payment provider, for example in cash. */
             readonly paidElsewhere?: boolean;
+            /**
+             * @description Send `elsewhere` if the whole amount is paid outside the payment provider, or `unpaid` if it is still to be paid. It needs the scope `checkout`, and cannot be sent with `reference` or in a batch.
+             * @enum {string}
+             */
+            readonly paid?: "elsewhere" | "unpaid";
+            readonly movement?: components["schemas"]["MovementMethod"];
             /** @description The order's `revision` when you read it, or 0 if it had none. If the order has changed since then, the request is refused. */
             readonly ifRevision?: number;
             /** @description Your reason for the change. The change feed shows this note. */
@@ -1808,7 +1884,7 @@ export interface components {
             readonly line?: number;
             readonly included?: boolean;
             /** @enum {string} */
-            readonly of?: "shipping";
+            readonly of?: "shipping" | "goods" | "order";
             readonly taxableMinor?: number;
         };
         /** @description This object divides a refund into its parts. They add up to the refund's `refundMinor`, if you leave out the taxes that are marked `included`. */
@@ -1913,6 +1989,16 @@ export interface components {
             readonly amountMinor?: number;
             /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
             readonly providerRefundsMinor?: number;
+        };
+        /** @description How the money that this request records outside the payment provider has moved. Without this field, the cash book lists it as `unspecified`. */
+        readonly MovementMethod: {
+            /**
+             * @description How the money moved. The cash book lists it under this method.
+             * @enum {string}
+             */
+            readonly method: "cash" | "bank" | "chargeback";
+            /** @description Your label for the money, such as the bank's reference for a transfer. */
+            readonly reference?: string;
         };
         readonly LineToBuy: {
             readonly name: string;

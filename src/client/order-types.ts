@@ -62,9 +62,9 @@ export type PurchaseResult =
 export interface PurchaseFilter {
   readonly customer?: string;
   readonly order?: number;
-  /** Also list refunds that no outcome confirms yet. */
+  /** Has no effect: refunds that no outcome confirms are always listed. */
   readonly unconfirmed?: boolean;
-  /** Also list purchases of which something is unpaid, or may be. They may have no `need`. */
+  /** Has no effect: purchases that are or may be unpaid are always listed. */
   readonly unpaid?: boolean;
   /** The `next` of the previous page. */
   readonly before?: number | string;
@@ -87,7 +87,11 @@ export interface PayoutOptions {
 }
 
 export type PayoutOutcome = Api["PayoutOutcome"];
-export type PaymentChange = Api["PaymentChange"];
+export type PaymentChange = Api["PaymentChange"] & DryRun;
+
+/** Money outside the payment provider. Its amount is positive if the shop gets it. */
+export type MovementWish = Api["NewMovement"] & DryRun;
+
 export type SettlementByHand = Api["SettlementByHand"];
 
 /** A request to exchange goods: the units to `return`, and the `lines` of the new order that replaces them. */

@@ -129,7 +129,7 @@ export const optionalOfAdjustment = {
   label: f.text,
   line: f.integer,
   included: f.flag,
-  of: f.word<"shipping">,
+  of: f.word<"shipping" | "goods" | "order">,
   taxableMinor: f.integer,
 };
 
@@ -302,6 +302,7 @@ export function parseBalance(value: unknown) {
 
 export const optionalOfOrder = {
   adjustments: f.each(f.nested(parseAdjustment)),
+  spreadsIncludedTax: f.flag,
   refundMinor: f.integer,
   refundId: f.integer,
   refundBreakdown: f.nested(parseRefundBreakdown),
@@ -713,6 +714,18 @@ export function parseActor(value: unknown) {
   };
 }
 
+export const optionalOfMovementDetails = {
+  reference: f.text,
+};
+
+export function parseMovementDetails(value: unknown) {
+  const from = f.fields(value, "MovementDetails");
+  return {
+    method: f.word<"cash" | "bank" | "chargeback">(from, "method"),
+    ...f.optionalFields(from, optionalOfMovementDetails),
+  };
+}
+
 export const optionalOfStockMovement = {
   committed: f.integer,
   displaced: f.integer,
@@ -884,6 +897,7 @@ export function parseSalesReport(value: unknown) {
 export const optionalOfCashBookRow = {
   customer: f.text,
   amountMinor: f.integer,
+  method: f.word<"cash" | "bank" | "chargeback" | "unspecified">,
   reference: f.text,
   settled: f.nested(parseBalance),
   by: f.nested(parseActor),
@@ -903,6 +917,7 @@ export function parseCashBookRow(value: unknown) {
 
 export const optionalOfPurchase_payments = {
   reference: f.text,
+  movedMinor: f.integer,
   unpaidMinor: f.integer,
   unpaidUnknown: f.flag,
 };
@@ -961,10 +976,12 @@ export const optionalOfPurchase = {
   providerBalanceMinor: f.integer,
   version: f.integer,
   payments: f.each(f.nested(parsePurchase_payments)),
+  movedMinor: f.integer,
   formerReferences: f.each(f.text),
   sharedWith: f.each(f.integer),
   payableMinor: f.integer,
   confirmedMinor: f.integer,
+  providerRefundedMinor: f.integer,
   settledByHand: f.nested(parsePurchase_settledByHand),
   payout: f.nested(parsePurchase_payout),
   need: f.nested(parsePurchase_need),
@@ -1302,6 +1319,43 @@ export function parsePaymentChanged(value: unknown) {
   return {
     kind: f.word<"payment-changed">(from, "kind"),
     payment: f.nested(parsePaymentChanged_payment)(from, "payment"),
+  };
+}
+
+export const optionalOfMoneyMoved_moved = {
+  correction: f.flag,
+  formerMethod: f.word<"cash" | "bank" | "chargeback" | "unspecified">,
+};
+
+export function parseMoneyMoved_moved(value: unknown) {
+  const from = f.fields(value, "MoneyMoved.moved");
+  return {
+    number: f.integer(from, "number"),
+    amountMinor: f.integer(from, "amountMinor"),
+    ...f.optionalFields(from, optionalOfMoneyMoved_moved),
+  };
+}
+
+export function parseMoneyMoved(value: unknown) {
+  const from = f.fields(value, "MoneyMoved");
+  return {
+    kind: f.word<"money-moved">(from, "kind"),
+    moved: f.nested(parseMoneyMoved_moved)(from, "moved"),
+  };
+}
+
+export function parsePayoutRecorded_settled(value: unknown) {
+  const from = f.fields(value, "PayoutRecorded.settled");
+  return {
+    number: f.integer(from, "number"),
+  };
+}
+
+export function parsePayoutRecorded(value: unknown) {
+  const from = f.fields(value, "PayoutRecorded");
+  return {
+    kind: f.word<"payout-recorded">(from, "kind"),
+    settled: f.nested(parsePayoutRecorded_settled)(from, "settled"),
   };
 }
 
@@ -1757,6 +1811,8 @@ export const changeParsers = {
   "units-returned": parseUnitsReturned,
   "units-rebooked": parseUnitsRebooked,
   "payment-changed": parsePaymentChanged,
+  "money-moved": parseMoneyMoved,
+  "payout-recorded": parsePayoutRecorded,
   "purchase-settled": parsePurchaseSettled,
   "hold-made": parseHoldMade,
   "hold-changed": parseHoldChanged,
@@ -1783,7 +1839,7 @@ export const changeParsers = {
 
 /** The fields that explain a refusal, keyed by its reason. */
 export const refusalDetails = {
-  "malformed": { parsers: {}, required: [] },
+  "malformed": { parsers: {field: f.text, minimum: f.number, maximum: f.number}, required: [] },
   "unauthorized": { parsers: {}, required: [] },
   "invalid-token": { parsers: {}, required: [] },
   "forbidden": { parsers: {}, required: [] },
@@ -1805,6 +1861,7 @@ export const refusalDetails = {
   "outcome-unknown": { parsers: {}, required: [] },
   "insufficient-stock": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, held: f.number, usedBy: f.text, committed: f.number, location: f.text}, required: ["name","requested","available"] },
   "no-own-stock": { parsers: {name: f.text, line: f.number}, required: ["name"] },
+  "period-reversed": { parsers: {availableFrom: f.text, availableUntil: f.text}, required: ["availableFrom","availableUntil"] },
   "not-a-variant": { parsers: {name: f.text}, required: ["name"] },
   "uses-nested": { parsers: {name: f.text}, required: ["name"] },
   "uses-repeated": { parsers: {name: f.text}, required: ["name"] },
@@ -1818,7 +1875,8 @@ export const refusalDetails = {
   "customer-required": { parsers: {name: f.text, line: f.number}, required: ["name"] },
   "customer-limit": { parsers: {name: f.text, line: f.number, requested: f.number, available: f.number, product: f.text}, required: ["name","requested","available"] },
   "price-changed": { parsers: {name: f.text, line: f.number, priceMinor: f.number, limitMinor: f.number}, required: ["name","priceMinor","limitMinor"] },
-  "invalid-adjustments": { parsers: {why: f.text}, required: ["why"] },
+  "invalid-adjustments": { parsers: {why: f.text, grandTotalMinor: f.number, expectedMinor: f.number}, required: ["why"] },
+  "field-required": { parsers: {field: f.text}, required: ["field"] },
   "side-not-allowed": { parsers: {type: f.text}, required: ["type"] },
   "nothing-to-write-off": { parsers: {}, required: [] },
   "already-cancelled": { parsers: {order: f.number}, required: ["order"] },
@@ -1848,7 +1906,8 @@ export const refusalDetails = {
   "offer-mismatch": { parsers: {}, required: [] },
   "difference-changed": { parsers: {differenceMinor: f.number}, required: ["differenceMinor"] },
   "purchase-changed": { parsers: {}, required: [] },
-  "payment-not-applicable": { parsers: {}, required: [] },
+  "payment-not-applicable": { parsers: {obstacle: f.text}, required: ["obstacle"] },
+  "movement-refused": { parsers: {obstacle: f.text, availableMinor: f.number}, required: ["obstacle","availableMinor"] },
   "order-erased": { parsers: {}, required: [] },
   "hold-not-found": { parsers: {}, required: [] },
   "hold-expired": { parsers: {}, required: [] },

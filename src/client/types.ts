@@ -328,7 +328,10 @@ export interface DryRun {
   readonly dryRun?: boolean;
 }
 
-export type Cancellation = Pick<ReturnWish, "note" | "restock" | "paidElsewhere" | "ifRevision" | "dryRun">;
+export type Cancellation = Pick<
+  ReturnWish,
+  "note" | "restock" | "paidElsewhere" | "movement" | "ifRevision" | "dryRun"
+>;
 
 /** The result of cancelling an order: the cancelled `order`, or a refusal. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
@@ -634,6 +637,8 @@ export type Change = {
   /** Absent if an anonymous caller or the market itself made the change. */
   readonly by?: Actor;
   readonly note?: string;
+  /** How the change's money moved outside the payment provider, if its request said so. */
+  readonly movement?: Api["MovementDetails"];
 } & (
   | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
   | OrderEvent
@@ -781,7 +786,13 @@ export type OrderEvent =
         readonly amountMinor?: number;
       };
     }
-  | { readonly kind: "purchase-settled"; readonly settled: { readonly number: number } }
+  | {
+      readonly kind: "money-moved";
+      readonly moved: WithOrderNumber<
+        Pick<Api["NewMovement"], "amountMinor" | "correction" | "formerMethod">
+      >;
+    }
+  | { readonly kind: "purchase-settled" | "payout-recorded"; readonly settled: { readonly number: number } }
   | {
       readonly kind: "tracking-changed";
       readonly fulfillment: WithOrderNumber<Pick<Api["Fulfillment"], "id" | "tracking">>;

@@ -5,24 +5,27 @@
 
 import { constant, optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { orderLeftUnpaid } from "../../market/changes/event-changes.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
-import { command } from "../../market/core/command.ts";
+import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
+import { taxesOf } from "../../market/money/allocation/payment-parts.ts";
 import { grandTotal } from "../../market/money/order-amounts.ts";
 import { currentReference, isErased } from "../../market/money/order-payment.ts";
 import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { type OneOf, refusal } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { moveLineAndAddVolume } from "../../market/stock/ledger.ts";
+import { minRulesForAdjustments } from "../../market/tables/order-details.ts";
 import { linePartsOf, type OrderLine } from "../../market/tables/order-line.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { inheritMetadata } from "../../market/values/metadata.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
-import { integritySince } from "../../market/versions.ts";
+import { integritySince, safeDefaultsSince } from "../../market/versions.ts";
 import { countPurchases } from "../customers/purchases.ts";
 import { findUncancelledOrder } from "./cancel-order.ts";
 import { ifRevisionField } from "./if-revision.ts";
@@ -33,6 +36,7 @@ import {
   estimateAllocationWork,
   linesBody,
   orderBody,
+  paymentFlags,
 } from "./order-request.ts";
 import {
   addOrder,
@@ -42,6 +46,7 @@ import {
   totalPriceOf,
 } from "./place-order.ts";
 import {
+  fieldRequired,
   invalidAdjustments,
   lineRefusals,
   missingOrCancelledRefusals,
@@ -71,8 +76,9 @@ const exchangeBody = {
    * replacement order then takes the reserved units instead of free stock.
    */
   offer: optional(2048, hash),
-  /** Set if the difference, in either direction, does not go through the payment provider. */
-  paidElsewhere: optional(4096, constant(true)),
+  ...paymentFlags,
+  /** Set if the request had no list of adjustments, not even an empty one. */
+  adjustmentsOmitted: excludeFromRetryHash(optional(8192, constant(true))),
   ...ifRevisionField,
 };
 export type ExchangeRequest = RecordOf<typeof exchangeBody>;
@@ -130,6 +136,9 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
   const plan = planExchange(transaction, request);
   if ("reason" in plan) return plan;
   const { state, customer, returned, restocked, refundMinor: creditMinor } = plan;
+  // The credit gives back the old order's tax. Only the shop knows whether the new goods have one.
+  if (request.adjustmentsOmitted && taxesOf(state.order).length > 0)
+    return { reason: "field-required", field: "adjustments" } as const;
   const isKept = customer === undefined || isSameCustomer(state.order.customer, customer);
   const purchase = {
     ...request,
@@ -155,7 +164,11 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
     addOrder(
       transaction,
       "buy",
-      { ...purchase, exchange: { of: request.order, creditMinor } },
+      {
+        ...purchase,
+        exchange: { of: request.order, creditMinor },
+        unpaid: differenceMinor > 0 ? request.unpaid : undefined,
+      },
       lines,
       totalMinor,
     );
@@ -168,7 +181,10 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest & Off
 const exchangeCommand = command({
   kind: "exchange",
   code: 230,
-  since: integritySince,
+  since: (request) =>
+    request.unpaid || request.adjustmentsOmitted
+      ? safeDefaultsSince
+      : Math.max(integritySince, minRulesForAdjustments(request)),
   from: "client",
   body: exchangeBody,
   problem: (request) => checkSingleLineOrder(request) ?? validateReturnRequest(request.returned),
@@ -190,9 +206,10 @@ const exchangeCommand = command({
     ...returnRefusals,
     ...lineRefusals,
     invalidAdjustments,
+    fieldRequired,
     refusal("difference-changed", 230, differenceFields),
   ],
-  changes: [unitsReturned, orderPlaced],
+  changes: [unitsReturned, orderPlaced, orderLeftUnpaid],
   decide: decideExchange,
   describe: (request) =>
     `exchange units of order ${request.order} for ${request.offer ? "the offered " : ""}${describeLines(request)}`,

@@ -147,8 +147,10 @@ function buildReplyCodecs(
   const replies: readonly ReplyKind[] = [...decided, replayed, ...plainReplies];
   const replyNamed = createLookup(replies);
   const kindOfReply = ({ kind }: AnyReply): ReplyKind => replyNamed(kind);
-  const isTransient = (reply: AnyReply): boolean =>
-    reply.kind === "refused" && refusalNamed((reply as Refused).refusal.reason).isTransient === true;
+  const isTransient = (reply: AnyReply): boolean => {
+    const refusal = reply.kind === "refused" && (reply as Refused).refusal;
+    return refusal && refusalNamed(refusal.reason).isTransient?.(refusal) === true;
+  };
   return {
     answer,
     answerHash: createRowHasher(3, answer),
@@ -268,7 +270,7 @@ export function assembleSchema(features: readonly Feature[], policies: AnyPolicy
       scratch.reset();
       body.write(scratch, command);
       // Include the sender in the hash, but leave out the API key, so that a retry may use a different key.
-      if ((command.by?.buyer ?? command.by?.note) !== undefined) {
+      if ((command.by?.buyer ?? command.by?.note ?? command.by?.movement) !== undefined) {
         const { key: _, ...others } = command.by as Actor;
         actor.write(scratch, others);
       }

@@ -1,21 +1,22 @@
 /**
  * Says who owes whom how much for a purchase, or that this is not known. Replies, lists, reports and the back office
- * show this answer, and compute none of their own. docs/reference/refunds.md has examples.
+ * show this answer, and compute none of their own. docs/payouts.md#adjustments has examples.
  */
 import type { OrderNumber } from "../../lib/units.ts";
+import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
 import {
   chargedAmount,
   currentDigest,
   droppedSharerOf,
+  movementsOf,
   paymentAmount,
   paymentWay,
   statedWay,
   uncollectedAmount,
 } from "./order-payment.ts";
 import { isPayable, payableDifference } from "./payable.ts";
-import { providerRefundOf } from "./provider-refund.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -61,14 +62,16 @@ const hasUnstatedPayment = (states: States): boolean =>
     (state) => chargedAmount(state) > 0 && paymentWay(state, parentOf(states, state)) === undefined,
   );
 
-/** What a charge or a refund adds to the debt, and to the money at the provider. */
+/** What a charge, a refund or a movement adds to the debt, and to the money at the provider. */
 interface Entry {
   readonly position: number;
   debtMinor: number;
   readonly receivedMinor: number;
+  /** What the shop has paid in place of a refund by the provider, which therefore still holds that money. */
+  readonly insteadMinor?: number;
 }
 
-/** The order's charge and refunds, as if each had been recorded rightly at once: a correction joins what it corrects. */
+/** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
 function entriesOf(state: OrderState): readonly Entry[] {
   const refunds = new Map<number, Entry>();
   for (const step of refundSteps(state)) {
@@ -82,24 +85,37 @@ function entriesOf(state: OrderState): readonly Entry[] {
     debtMinor: uncollectedAmount(state) - payableDifference(state),
     receivedMinor: receivedByProvider(state),
   };
-  return [charge, ...new Set(refunds.values())];
+  const movements = movementsOf(state).map(({ position, amountMinor, insteadMinor = 0 }) => ({
+    position,
+    debtMinor: -amountMinor,
+    receivedMinor: 0,
+    insteadMinor,
+  }));
+  return [charge, ...new Set(refunds.values()), ...movements];
 }
+
+/** The part of a debt that the provider refunds: what the shop owes, as far as the provider holds money. */
+const providerRefundOf = (debtMinor: number, heldMinor: number): number =>
+  Math.min(Math.max(0, -debtMinor), heldMinor);
 
 /**
  * Works out the debt from the market's records alone. A refund first lowers what the buyer owes, and the provider pays
  * the rest as far as it holds money. The sequence matters, because a refund may have left before a later charge.
  */
-function replayEntries(states: States): { readonly debtMinor: number; readonly refundsMinor: number } {
+export function replayEntries(
+  states: States,
+): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
   let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
   for (const entry of states.flatMap(entriesOf).sort((a, b) => a.position - b.position)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
-    const refundMinor = providerRefundOf(debtMinor, heldMinor);
+    const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);
+    const refundMinor = providerRefundOf(debtMinor - unmadeMinor, heldMinor + unmadeMinor) - unmadeMinor;
     debtMinor += refundMinor;
     heldMinor -= refundMinor;
     refundsMinor += refundMinor;
   }
-  return { debtMinor, refundsMinor };
+  return { debtMinor, heldMinor, refundsMinor };
 }
 
 /** A refund that was withdrawn counts, because it may have been paid before. */
@@ -126,6 +142,31 @@ function recordedBalance({ states, blockedPayments = [] }: PurchaseOrders): Bala
   if (hasUnstatedPayment(states)) return refundsMinor > 0 && debtMinor >= 0 ? unconfirmed : unknown;
   if (refundedEarlier.length === 0 && !mayProviderHaveRefunded(states)) return balanceWith(debtMinor);
   return debtMinor === 0 ? unconfirmed : { ...balanceWith(debtMinor), providerRefundsMinor: refundsMinor };
+}
+
+/**
+ * What the provider had refunded when a program or staff last said that nothing was open. It is undefined if that is in
+ * doubt now: a transfer has failed, a refund has turned out to be paid elsewhere, or a payment's id was replaced.
+ */
+export function providerRefundedAmount(states: States): number | undefined {
+  const outcomes = states.flatMap((state) => eventsOfKind(state, "payout-recorded"));
+  const position = Math.max(0, ...outcomes.map((each) => (each.outcome === "settled" ? each.position : 0)));
+  if (position === 0) return 0;
+  const [compared, named] = [statesBefore(states, position), digestsOf(states)];
+  const hasFailed = outcomes.some(
+    (each) => each.position > position && (each.outcome === "failed" || each.cause === "late-failure"),
+  );
+  const isPaidOtherwise = states
+    .flatMap((state) => eventsOfKind(state, "refund-corrected"))
+    .some(
+      (each) =>
+        each.position > position && each.withdrawn?.paidElsewhere === false && each.replacement.paidElsewhere,
+    );
+  if (hasFailed || isPaidOtherwise || digestsOf(compared).some((digest) => !named.includes(digest)))
+    return undefined;
+  // A program sets a late refund off against a new charge, which the replay then shows as a debt.
+  const { refundsMinor, debtMinor } = replayEntries(compared);
+  return Math.max(0, refundsMinor - Math.max(0, debtMinor));
 }
 
 /** The debt that a payout program found, if it could tell. */
@@ -163,6 +204,10 @@ export function balanceOf(purchase: PurchaseOrders, isShared: boolean): Balance 
   return isExplained ? recordedBalance(purchase) : unknown;
 }
 
+/** Whether the debts are known, at least once the provider has made its refunds. */
+export const isDebtKnown = (states: States, { owedBy, providerRefundsMinor }: Balance): boolean =>
+  owedBy !== "unknown" || (providerRefundsMinor !== undefined && !hasUnstatedPayment(states));
+
 /**
  * Spreads the buyer's debt over the orders that are not recorded as fully paid, newest first, because refunds are set
  * off against the oldest charge. The map omits orders with nothing unpaid. Any rest of the debt was refunded in excess.
@@ -172,9 +217,7 @@ export function unpaidByOrder(
   balance: Balance,
 ): ReadonlyMap<OrderNumber, number | "unknown"> {
   const open = states.filter((state) => uncollectedAmount(state) > 0);
-  const awaitsOnlyRefunds = balance.providerRefundsMinor !== undefined && !hasUnstatedPayment(states);
-  if (balance.owedBy === "unknown" && !awaitsOnlyRefunds)
-    return new Map(open.map(({ order }) => [order.number, "unknown"]));
+  if (!isDebtKnown(states, balance)) return new Map(open.map(({ order }) => [order.number, "unknown"]));
   const unpaid = new Map<OrderNumber, number>();
   let restMinor = balance.owedBy === "buyer" ? (balance.amountMinor ?? 0) : 0;
   for (const state of open.toReversed()) {

@@ -6,7 +6,7 @@ import { readChangeRow, schema } from "../../../app/schema.ts";
 import { ByteReader } from "../../../lib/bytes.ts";
 import { toJson } from "../../../lib/json-text.ts";
 import type { Position } from "../../../lib/units.ts";
-import { findActor, type RecordedActor } from "../../../market/changes/actor.ts";
+import { describedMovement, findActor, type RecordedActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
@@ -43,15 +43,21 @@ export function renderChangePage(renderer: Renderer, { rows, next, stockDependsO
 
 /**
  * Yields the changes in these rows as JSON, rendering each one lazily. Throws `DecodeError` if a row cannot be decoded.
+ * `isShownAsRecorded` selects changes that the feed omits or replaces.
  */
-export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<RenderedChange, void> {
+export function* renderChanges(
+  renderer: Renderer,
+  rows: Uint8Array,
+  isShownAsRecorded?: (change: JournalChange) => boolean,
+): Generator<RenderedChange, void> {
   const reader = new ByteReader(rows);
   for (let left = reader.varint(); left > 0; left--) {
     const row = readChangeRow(reader);
     const actor = findActor(row);
     for (const change of row.changes) {
       if (change.kind === "acted") continue;
-      const shown = (schema.kindOfChange(change).shownAs?.(change) ?? [change]) as readonly JournalChange[];
+      const inFeed = isShownAsRecorded?.(change) ? undefined : schema.kindOfChange(change).shownAs?.(change);
+      const shown = (inFeed ?? [change]) as readonly JournalChange[];
       for (const [part, each] of shown.entries()) yield renderChange(renderer, row, actor, each, part);
     }
   }
@@ -121,6 +127,16 @@ function renderChange(
       ? details
       : { original: { position: origin, kind: change.kind, number, ...details } };
   const id = `${position}-${kind}-${number}${part === 0 ? "" : `-${part}`}`;
-  const json = toJson({ id, position, at: renderer.isoTime(at), kind, stock, ...fields, ...attribution });
+  const movement = schema.kindOfChange(change).followsStockRelease ? undefined : describedMovement(actor);
+  const json = toJson({
+    id,
+    position,
+    at: renderer.isoTime(at),
+    kind,
+    stock,
+    ...fields,
+    ...attribution,
+    movement,
+  });
   return { id, kind, number, row, actor, change, json };
 }

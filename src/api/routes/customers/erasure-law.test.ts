@@ -99,7 +99,7 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
     () => onOrder("PATCH ", { metadata: { address: plant() } }),
     () => onOrder("POST /fulfillments", { lines, ...some("tracking") }),
     () => onOrder("POST /fulfillments/tracking", { id: 1, tracking: plant() }),
-    () => onOrder("POST /refunds", { refundMinor: 5, ...some("reference") }),
+    () => onOrder("POST /refunds", { refundMinor: 5, paidElsewhere: true, ...some("reference") }),
     () => onOrder("POST /refunds/correct", { refundId: 1, refundMinor: 3, ...some("reference") }),
     () => onOrder("POST /return", { lines }),
     () =>
@@ -110,6 +110,19 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
       }),
     () => onOrder("POST /payment", { paid: "provider", reference: plant() }),
     () => onOrder("POST /cancel", {}),
+    () =>
+      onOrder("POST /return", {
+        lines,
+        paidElsewhere: true,
+        movement: { method: "bank", reference: plant() },
+      }),
+    () =>
+      onOrder("POST /movements", {
+        amountMinor: 1,
+        method: "bank",
+        formerMethod: "cash",
+        reference: plant(),
+      }),
   ];
   return {
     owns: (text: string): boolean => text.startsWith(prefix),

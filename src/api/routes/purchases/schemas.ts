@@ -2,8 +2,14 @@
 
 import { cardRefunders } from "../../../features/orders/operation.ts";
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
-import { paymentWays, payoutOutcomes, payoutReasons } from "../../../market/tables/order-events.ts";
-import { integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
+import {
+  bookedMethods,
+  movementMethods,
+  paymentWays,
+  payoutOutcomes,
+  payoutReasons,
+} from "../../../market/tables/order-events.ts";
+import { flag, integerIn, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
 import {
   array,
@@ -16,6 +22,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import { orderChangeFields } from "../orders/fields/if-revision.ts";
+import { methodFields, movementField } from "../orders/fields/movement-fields.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
 
 export const needReasons = [
@@ -30,9 +37,9 @@ export const needReasons = [
 
 const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
-const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/reference/payouts.md#reasons).";
+const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).";
 const amountMeaning =
-  "If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/reference/payouts.md#reasons).";
+  "If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons).";
 const failedMinorMeaning =
   "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
@@ -66,6 +73,10 @@ const payment = reply(
   },
   {
     reference: string,
+    movedMinor: describe(
+      "The part of `amountMinor` that movements have paid. Stating another payment leaves it alone.",
+      integer,
+    ),
     unpaidMinor: describe("What the buyer has yet to pay for this order, if anything.", integer),
     unpaidUnknown: describe(
       "True if the order is not recorded as fully paid, and Bazaar cannot tell how much the buyer still owes. For example, if two unrelated orders name the same payment, Bazaar cannot tell which order the money belongs to.",
@@ -98,7 +109,7 @@ export const purchaseReply = namedSchema(
     {
       balance: balanceReply,
       customer: describe(
-        "The customer of the purchase's first order. Only lists of purchases have this field.",
+        "The customer of the newest order that is or may be unpaid, or else of the first order. Only lists of purchases have this field.",
         string,
       ),
       placedAt: describe(
@@ -106,7 +117,7 @@ export const purchaseReply = namedSchema(
         timestamp,
       ),
       cardRefunds: describe(
-        "Who makes card refunds, if the setting `card-refunds` states it. With `staff`, a refund has a `need` until an outcome confirms it.",
+        "Who makes card refunds, if the setting `card-refunds` states it.",
         stringEnum(...cardRefunders),
       ),
       providerBalanceMinor: describe(
@@ -118,6 +129,10 @@ export const purchaseReply = namedSchema(
         integer,
       ),
       payments: describe("How each order was paid.", array(payment)),
+      movedMinor: describe(
+        "The sum of what `POST /orders/{number}/movements` has recorded for the purchase: the money that came in, less the money that went out. It is absent if that is 0.",
+        integer,
+      ),
       formerReferences: describe(
         "The payment ids that the purchase's orders had before their references were corrected, oldest first. Check them before you pay out, because the provider may already have refunded money from these payments. An id is left out if it is another purchase's payment, for example because you had entered it on the wrong order. Lists of purchases omit this field.",
         array(string),
@@ -132,6 +147,10 @@ export const purchaseReply = namedSchema(
       ),
       confirmedMinor: describe(
         "The amount of refunds that your payout program has confirmed as paid, out of the total in `payableMinor`. The program confirms it by reporting the outcome `settled`. The field is absent if that report is outdated, for example because a payment was corrected afterwards.",
+        integer,
+      ),
+      providerRefundedMinor: describe(
+        "What the provider had refunded in all when your payout program or staff last recorded the outcome `settled`. What is still due is `balance.providerRefundsMinor` less this amount. The field is absent if it is 0, or has become doubtful, for example because a transfer has failed since.",
         integer,
       ),
       settledByHand: describe(
@@ -160,7 +179,7 @@ export const purchaseReply = namedSchema(
       need: describe(
         "Present if the purchase's payments or refunds need the staff's attention, and says why.",
         reply({
-          reason: describe("What is wrong (docs/reference/payouts.md#reasons).", stringEnum(...needReasons)),
+          reason: describe("What is wrong (docs/payouts.md#reasons).", stringEnum(...needReasons)),
           amountMinor: describe(amountMeaning, integer),
         }),
       ),
@@ -187,6 +206,7 @@ export const paymentBody = annotate(
           integerIn(0),
         ),
       ),
+      ...movementField,
       ...orderChangeFields,
     }),
     (body) => {
@@ -226,6 +246,54 @@ export const settlementBody = annotate(object("a settlement", { version, ...orde
   title: "SettlementByHand",
   examples: [{ version: 1 }],
 });
+
+export const movementBody = annotate(
+  convert(
+    object("a movement", {
+      amountMinor: describe(
+        "What the shop has received, or, if negative, paid out. It cannot be 0, or more than is owed.",
+        integerIn(-Number.MAX_SAFE_INTEGER),
+      ),
+      ...methodFields,
+      correction: optional(
+        describe(
+          "If true, this takes back earlier movements that were entered by mistake. For example, -500 takes back 5.00 that never came in.",
+          flag,
+        ),
+      ),
+      formerMethod: optional(
+        describe(
+          "The method under which `amountMinor` was booked by mistake. The cash book then moves it to `method`, and no balance changes.",
+          oneOfWords(...bookedMethods),
+        ),
+      ),
+      version: optional(version),
+      ...orderChangeFields,
+    }),
+    ({ method, reference, ...body }) => {
+      if (body.amountMinor === 0)
+        return invalid("amountMinor cannot be 0; send what came in, or as a negative number what went out");
+      if (body.formerMethod === method) return invalid('"formerMethod" and "method" must differ');
+      if (body.formerMethod && body.correction)
+        return invalid('send either "formerMethod" or "correction"; leave one out');
+      return { ...body, movement: { method, ...(reference !== undefined && { reference }) } };
+    },
+  ),
+  {
+    title: "NewMovement",
+    not: {
+      anyOf: [
+        { required: ["amountMinor"], properties: { amountMinor: { const: 0 } } },
+        { required: ["formerMethod", "correction"], properties: { correction: { const: true } } },
+        ...movementMethods.map((method) => ({
+          required: ["formerMethod", "method"],
+          properties: { formerMethod: { const: method }, method: { const: method } },
+        })),
+      ],
+    },
+    examples: [{ amountMinor: 1, method: "cash" }],
+  },
+);
 
 export const outcomeBody = annotate(
   object("an outcome", {

@@ -24,7 +24,7 @@ async function openShop(t: TestContext) {
     async exported(query = ""): Promise<readonly string[]> {
       const text = await (await fetch(`${shop.world.url}/reports/cash-book?format=csv${query}`)).text();
       const rows = text.split("\r\n").slice(1, -1);
-      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -4).join());
+      return rows.map((row) => row.replace("T00:00:00.000Z", "").split(",").slice(0, -5).join());
     },
   };
 }
@@ -59,7 +59,7 @@ test("chargebacks keep their reference through corrections, as text, until the c
   });
   await ok("POST /orders/0/refunds/correct", { refundId: 2, refundMinor: 0 });
   await ok("POST /orders/0/refunds/correct", { refundId: 1, paidElsewhere: true });
-  await ok("POST /orders/0/refunds", { refundMinor: 700, reference: "dp_2" });
+  await ok("POST /orders/0/refunds", { refundMinor: 700, paidElsewhere: true, reference: "dp_2" });
   await reverse(5);
 
   assert.deepEqual(await exported(), [

@@ -19,6 +19,7 @@ import {
 import { data, integer } from "../../../http/schemas/replies.ts";
 import { metadataChangeField } from "../fields/detail-fields.ts";
 import { orderChangeFields } from "../fields/if-revision.ts";
+import { checkMovement, unmarkedMovementSchema } from "../fields/movement-fields.ts";
 import { lineUnitsFields, paidElsewhereFields } from "../fields/return-fields.ts";
 import { orderPathParameter, orderReply } from "../fields/schemas.ts";
 import { dryRunQuery, submitOrDryRun } from "./dry-run.ts";
@@ -60,14 +61,14 @@ const refundBody = convert(
     ...partFields,
     reference: optional(
       describe(
-        "Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, Bazaar assumes that the buyer gets the money outside the payment provider, so your payout program does not pay it. For a refund through the provider, also send `paidElsewhere: false`.",
+        "Your label for the refund, such as a bank transfer's or a chargeback's id. If you send one, you must also send `paidElsewhere`.",
         text,
       ),
     ),
     ...paidElsewhereFields,
     ...orderChangeFields,
   }),
-  withOnePart,
+  (body) => checkMovement(body) ?? withOnePart(body),
 );
 
 const correctionBody = convert(
@@ -134,12 +135,12 @@ export const api = featureApi({
       query: dryRunQuery,
       body: annotate(refundBody, {
         title: "NewRefund",
-        not: { required: ["of", "line"] },
+        not: { anyOf: [{ required: ["of", "line"] }, unmarkedMovementSchema] },
         examples: [{ refundMinor: 1 }],
       }),
       changes: { commands: ["refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, ...refund } = call.body;
+        const { note: _, movement: __, ...refund } = call.body;
         submitOrDryRun(call, { kind: "refund", order: call.parameter, ...refund });
       },
     }),
@@ -155,7 +156,7 @@ export const api = featureApi({
       }),
       changes: { commands: ["correct-refund"], counter: orderChangeCounter },
       handle(call) {
-        const { note: _, reallocate, ...correction } = call.body;
+        const { note: _, movement: __, reallocate, ...correction } = call.body;
         submitOrDryRun(call, {
           kind: "correct-refund",
           order: call.parameter,

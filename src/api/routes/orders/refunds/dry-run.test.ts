@@ -44,6 +44,15 @@ for (const hasPayments of [false, true])
       "write-off-too-large",
       "refunds/correct",
     ]);
+    const compare = async (order: string, action: string, body: object): Promise<void> => {
+      const before = await ok(`GET ${order}`);
+      const dry = await send(`POST ${order}/${action}?dryRun=true`, body);
+      assert.deepEqual(await ok(`GET ${order}`), before);
+      const real = await send(`POST ${order}/${action}`, body);
+      if (real.data) real.data.balance = (await ok(`GET ${order}/purchase`)).balance;
+      assert.deepEqual(withoutTimes(dry), withoutTimes(real));
+      unseen.delete(dry.error?.reason ?? action);
+    };
     // Only the run without payments waits for the rare refusals.
     if (hasPayments) unseen.clear();
     for (let i = 0; i < (unseen.size > 0 ? 200 : byDepth(3, 15, 200)); i++) {
@@ -51,7 +60,7 @@ for (const hasPayments of [false, true])
       if (hasPayments) {
         const card = { paid: "provider", reference: `pi_${pick(i, i, i, 0)}` };
         await ok(`POST ${order}/payment`, pick<object>(card, { paid: "elsewhere" }, { paid: "unpaid" }));
-        const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }) };
+        const exchange = { return: oneOf(0).lines, ...bodyWithLines({ Box: 1 }), adjustments: [] };
         if (random() < 0.5) await ok(`POST ${order}/exchange`, exchange);
       }
       for (let step = 0; step < 6; step++) {
@@ -59,20 +68,31 @@ for (const hasPayments of [false, true])
         if (random() < 0.15) await send(`POST ${order}/fulfillments`, oneOf(pick(0, 1)));
         if (random() < 0.2) submitReversal(world, Number(order.split("/").at(-1)), refundId);
         const [action, fields] = pick<[string, object]>(
-          ["refunds", { refundMinor, ...pick({}, { line: 0 }, { reference: "dp_1" }) }],
+          ["refunds", { refundMinor, ...pick({}, { line: 0 }, { paidElsewhere: true, reference: "dp_1" }) }],
           ["refunds/correct", { refundId, refundMinor }],
           ["return", { ...oneOf(pick(0, 1)), ...pick({}, { location: pick("SOUTH", "west") }) }],
           ["return", { ...oneOf(pick(0, 1)), restock: false, missingAt: pick("north", "south") }],
           step < 4 ? ["return", { ...oneOf(1), refundMinor }] : ["cancel", { restock: pick(true, false) }],
         );
-        const body = { ...fields, ...(random() < 0.3 && { paidElsewhere: pick(true, false) }) };
-        const before = await ok(`GET ${order}`);
-        const dry = await send(`POST ${order}/${action}?dryRun=true`, body);
-        assert.deepEqual(await ok(`GET ${order}`), before);
-        const real = await send(`POST ${order}/${action}`, body);
-        if (real.data) real.data.balance = (await ok(`GET ${order}/purchase`)).balance;
-        assert.deepEqual(withoutTimes(dry), withoutTimes(real));
-        unseen.delete(dry.error?.reason ?? action);
+        await compare(order, action, {
+          ...fields,
+          ...(random() < 0.3 && { paidElsewhere: pick(true, false) }),
+        });
+        if (!hasPayments) continue;
+        await compare(order, "movements", {
+          amountMinor: pick(500, -500),
+          method: "cash",
+          correction: random() < 0.2,
+        });
+        if (random() < 0.3)
+          await compare(
+            order,
+            "payment",
+            pick<object>(
+              { paid: "unpaid" },
+              { paid: "provider", reference: `pi_${pick(i, 0, -1)}`, amountMinor: 700 },
+            ),
+          );
       }
     }
     assert.deepEqual([...unseen], []);

@@ -1,8 +1,10 @@
 /** The HTTP route that exchanges units of an order for other goods. */
 
 import { parseHash } from "../../../../lib/hash128.ts";
+import { safeDefaultsSince } from "../../../../market/versions.ts";
 import { featureApi } from "../../../http/feature-api.ts";
 import { allowOperators } from "../../../http/request/caller.ts";
+import { hasRulesVersion } from "../../../http/request/has-rules.ts";
 import { rejectRequest } from "../../../http/request/http-context.ts";
 import { route, submit } from "../../../http/route.ts";
 import { flag, integerIn, text } from "../../../http/schemas/fields.ts";
@@ -22,6 +24,7 @@ import { data, integer } from "../../../http/schemas/replies.ts";
 import { invalidTicketError, withAdmission } from "../../waiting-room/ticket.ts";
 import { metadataField } from "../fields/detail-fields.ts";
 import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
+import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";
 import {
   readReturn,
   returnedLines,
@@ -68,6 +71,7 @@ const exchangeFields = {
       flag,
     ),
   ),
+  ...paidAtOnceFields,
   ...orderChangeFields,
 };
 
@@ -76,11 +80,9 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
   if (returned instanceof Invalid) return returned;
   if (order instanceof Invalid) return order;
   const { side: _, ...purchase } = order;
-  const { differenceMinor, offer, note, paidElsewhere } = body;
-  if (paidElsewhere && purchase.reference !== undefined)
-    return invalid(
-      '"reference" names a payment at the provider, so it cannot be combined with "paidElsewhere"; put your text in "note"',
-    );
+  const { differenceMinor, offer, note, movement } = body;
+  const payment = readPaidAtOnce(body);
+  if (payment instanceof Invalid) return payment;
   if (offer && purchase.sourcing)
     return invalid(
       '"offer" cannot be combined with "from" or "split", because the offer already determines which locations the units come from; leave out "from" and "split"',
@@ -90,11 +92,13 @@ const newExchangeSchema = convert(object("an exchange", exchangeFields), (body) 
       returned,
       ...purchase,
       ...(offer && { offer }),
-      ...(paidElsewhere && { paidElsewhere }),
+      ...payment,
       ...preconditionOf(body),
       ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
     },
+    hasAdjustments: body.adjustments !== undefined,
     note,
+    movement,
   };
 });
 
@@ -102,16 +106,13 @@ export const api = featureApi({
   routes: [
     route("POST /orders/:number/exchange", {
       summary:
-        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. The reply is the new order.",
+        "Return units of an order and place a new order in one step. If either is refused, nothing changes. To give the new order to somebody else, send their name as `customer`. If the old order has a tax, `adjustments` is required, and may be `[]`. The reply is the new order.",
       allow: allowOperators("checkout"),
       parameter: orderPathParameter,
       body: annotate(newExchangeSchema, {
         title: "NewExchange",
         not: {
-          anyOf: [
-            writeOffWithLocationSchema,
-            { required: ["paidElsewhere", "reference"], properties: { paidElsewhere: { const: true } } },
-          ],
+          anyOf: [writeOffWithLocationSchema, ...contradictoryPaymentSchemas],
         },
         examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
       }),
@@ -121,10 +122,17 @@ export const api = featureApi({
       handle(call) {
         const request = withAdmission(call.context, call.body.request);
         if ("status" in request) return rejectRequest(call.http, request);
+        const adjustmentsOmitted =
+          !call.body.hasAdjustments && hasRulesVersion(call.context.replicas.rules, safeDefaultsSince);
         return submit(
           call,
-          { kind: "exchange", order: call.parameter, ...request },
-          { note: call.body.note },
+          {
+            kind: "exchange",
+            order: call.parameter,
+            ...request,
+            ...(adjustmentsOmitted && { adjustmentsOmitted }),
+          },
+          { note: call.body.note, movement: call.body.movement },
         );
       },
     }),
