@@ -2,13 +2,13 @@
 
 import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
-import { type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { boolean } from "../../../lib/codec.ts";
 import { findActor } from "../../../market/changes/actor.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
 import { stockMovementsOfReturn } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
+import { type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import type { Period, TableReads } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";

@@ -1,9 +1,9 @@
 /** Exports a count sheet: staff fill in its last column at the shelves, and import it as a count. */
 
-import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { countSheetHeadings } from "../../../imports/interpret/columns/quantity-meaning.ts";
 import { defaultLocation, onHand, stockAt, stockByLocation } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { byteOrderMark, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableReads } from "../../http/exports/table-reads.ts";
 import { parameter, queryBoolean } from "../../http/schemas/url.ts";
 

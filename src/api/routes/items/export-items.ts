@@ -1,11 +1,5 @@
 /** Exports all items as CSV, which can be edited and imported again, or as JSON Lines. */
 
-import {
-  byteOrderMark,
-  type Cell,
-  type CsvStyle,
-  csvLineFormatter,
-} from "../../../imports/cells/csv-table.ts";
 import { formatExportedCell } from "../../../imports/interpret/columns/exported-item.ts";
 import { canonicalHeading, type ItemField } from "../../../imports/interpret/columns/item-fields.ts";
 import { formatLinkCell, linkColumns } from "../../../imports/interpret/columns/link-columns.ts";
@@ -16,6 +10,7 @@ import { boolean } from "../../../lib/codec.ts";
 import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import { optionalColumnTerms } from "../../../market/items/term-declarations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
+import { byteOrderMark, type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 
 const columnHeadings = (columns: readonly ItemField[]): readonly string[] =>

@@ -1,9 +1,9 @@
 /** `GET /reports/cash-book`: the money that bypassed the payment provider, as a list and as an export. */
 
-import { type Cell, type CsvStyle, csvLineFormatter } from "../../../imports/cells/csv-table.ts";
 import { movementKinds } from "../../../market/money/cash-movements.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { csvStyleParameters, periodParameters, withExport } from "../../http/exported.ts";
+import { type Cell, type CsvStyle, csvLineFormatter } from "../../http/exports/csv-table.ts";
 import type { TableTextGenerator } from "../../http/exports/export-table.ts";
 import { type Period, TableReads } from "../../http/exports/table-reads.ts";
 import { failureResponder } from "../../http/handler-failure.ts";

@@ -1,7 +1,7 @@
 /** Exports orders as CSV or JSON Lines. Also selects the separate exports of payments and of lines to ship. */
 
-import { csvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import { csvStyleParameters } from "../../../http/exported.ts";
+import { csvLineFormatter } from "../../../http/exports/csv-table.ts";
 import type { ExportOptions, TableTextGenerator } from "../../../http/exports/export-table.ts";
 import { malformed, type Problem } from "../../../http/request/problem.ts";
 import { oneOfWords, text } from "../../../http/schemas/fields.ts";

@@ -4,7 +4,6 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import type { Cell, CsvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import { refundReference } from "../../../../market/changes/shown-order.ts";
 import { sum } from "../../../../market/money/allocation/line-shares.ts";
 import { collectedTaxes, type TaxWithBase } from "../../../../market/money/allocation/taxable-amounts.ts";
@@ -17,6 +16,7 @@ import {
 } from "../../../../market/money/refund-breakdown.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import { TurnWorkBudget } from "../../../../market/values/work.ts";
+import type { Cell, CsvLineFormatter } from "../../../http/exports/csv-table.ts";
 import { isInPeriod, type Period, type TableReads } from "../../../http/exports/table-reads.ts";
 import { type OrderConditions, toOrderSelection } from "../reading/order-conditions.ts";
 import { readUnpaid, type Unpaid } from "../reading/read-unpaid.ts";

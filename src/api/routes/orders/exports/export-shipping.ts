@@ -3,13 +3,13 @@
  * filled in.
  */
 
-import { byteOrderMark, type CsvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import type { PackingOrder } from "../../../../market/changes/packing-order.ts";
 import { parcelAtLocation } from "../../../../market/changes/parcel-at-location.ts";
 import { currentMetadata } from "../../../../market/changes/shown-order.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { ItemRow, OrderState } from "../../../../market/tables/rows.ts";
 import { metadataForApi } from "../../../../market/values/metadata.ts";
+import { byteOrderMark, type CsvLineFormatter } from "../../../http/exports/csv-table.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
 import type { OrderConditions } from "../reading/order-conditions.ts";
 import { readUnpaidMark } from "../reading/read-unpaid.ts";

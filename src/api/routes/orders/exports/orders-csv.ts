@@ -4,7 +4,6 @@
  * left out, because a sum over the rows would count it several times.
  */
 
-import { type CsvStyle, csvLineFormatter } from "../../../../imports/cells/csv-table.ts";
 import type { ItemId } from "../../../../lib/units.ts";
 import { remainingUnits } from "../../../../market/changes/order-changes.ts";
 import { currencyDecimals } from "../../../../market/definition/currency.ts";
@@ -12,6 +11,7 @@ import { defaultLocation } from "../../../../market/items/item-stock.ts";
 import { currentReference } from "../../../../market/money/order-payment.ts";
 import { exportedSku, type OrderLine } from "../../../../market/tables/order-line.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
+import { type CsvStyle, csvLineFormatter } from "../../../http/exports/csv-table.ts";
 import type { UnpaidOrders } from "../reading/read-unpaid.ts";
 
 const orderCsvColumns = [

@@ -1,8 +1,8 @@
 /** Writes CSV that people will edit or sum up in a spreadsheet. Every export formats its cells here. */
 
-import { isoTimeIn, type TimeZone } from "../../lib/time-zone.ts";
-import { formatMinorUnits } from "../../market/values/money.ts";
-import { neutralizeFormulas } from "./formula-text.ts";
+import { neutralizeFormulas } from "../../../imports/cells/formula-text.ts";
+import { isoTimeIn, type TimeZone } from "../../../lib/time-zone.ts";
+import { formatMinorUnits } from "../../../market/values/money.ts";
 
 /** A text, an integer, a time, an amount of money in the currency's minor unit, or nothing. */
 export type Cell = string | number | Date | { readonly minor: number } | undefined;
