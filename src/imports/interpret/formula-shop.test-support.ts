@@ -20,7 +20,14 @@ const printable = [",", ";", '"', "'", " ", "a", ",", ";"];
 /** Only metadata may contain these characters. */
 const unprintable = ["\n", "\r", "\r\n", "\t", "\0", "\v", "\u0085", "\u2028", "\ufeff"];
 
-export async function shopWithFormulas(t: TestContext, seed: number, orders: number) {
+interface FormulaShop extends Awaited<ReturnType<typeof shopFor>> {
+  readonly addresses: readonly string[];
+  download(path: string): Promise<string>;
+  /** Every export, with each separator that it can have. */
+  files(): Promise<readonly { path: string; separator: string; text: string }[]>;
+}
+
+export async function shopWithFormulas(t: TestContext, seed: number, orders: number): Promise<FormulaShop> {
   const shop = await shopFor(t);
   const random = seededRandom(seed);
   const pick = (all: readonly string[]): string => all[integerBetween(random, 0, all.length - 1)] ?? "";
@@ -57,8 +64,7 @@ export async function shopWithFormulas(t: TestContext, seed: number, orders: num
     assert.equal(reply.status, 200, `${path}: ${text}`);
     return text;
   };
-  /** Every export, with each separator that it can have. */
-  async function files(): Promise<readonly { path: string; separator: string; text: string }[]> {
+  async function files(): ReturnType<FormulaShop["files"]> {
     const all = [];
     for (const [separator, query] of Object.entries({ ",": "", ";": "&decimal=comma" }))
       for (const path of exportPaths)

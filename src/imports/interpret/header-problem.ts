@@ -24,7 +24,10 @@ function namesWrongCurrency(heading: string, field: ItemField, currency: string)
 }
 
 /** The columns of numbers whose headings have a wrong currency, or a bracketed remark that is not known to be harmless. */
-export function unclearNumberColumns({ columns, headings, shop }: TableHeader, currency: string) {
+export function unclearNumberColumns(
+  { columns, headings, shop }: TableHeader,
+  currency: string,
+): { field: ItemField; index: number }[] {
   return numberFields.flatMap((field) => {
     const index = columns.get(field) ?? -1;
     const heading = headings[index] ?? "";

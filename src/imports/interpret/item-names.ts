@@ -80,9 +80,9 @@ export function possibleNames({ id, codeIfNameTaken, variant }: ShopItem, cells:
 }
 
 /** The first `owner` that asks for a name keeps it. Each later one gets its `code` appended, unless that is empty. */
-function uniqueNames() {
+function uniqueNames(): (name: string, owner: string, code: string, warn?: AddRowWarning) => string {
   const ownerByName = new Map<string, string>();
-  return (name: string, owner: string, code: string, warn = discardWarning): string => {
+  return (name, owner, code, warn = discardWarning) => {
     const [key, isDigits] = [foldName(name), /^\d+$/.test(name)];
     if (!ownerByName.has(key)) ownerByName.set(key, owner);
     if (code === "" || (ownerByName.get(key) === owner && !isDigits)) return name;
@@ -92,14 +92,16 @@ function uniqueNames() {
   };
 }
 
+type NameWriter = (cells: FieldTexts, item: ShopItem, warn: AddRowWarning) => ItemAndProductNames | undefined;
+
 /**
  * Returns a function that writes an item's name, sku, product, options and pool into `cells`. Its result has the names
  * to use if the market has another item of that name. A file that `listsOnlyStock` changes no product or options.
  */
-export function uniqueNameWriter(listsOnlyStock: boolean) {
+export function uniqueNameWriter(listsOnlyStock: boolean): NameWriter {
   const [productName, itemName] = [uniqueNames(), uniqueNames()];
   const ownerBySku = new Map<string, string>();
-  return (cells: FieldTexts, item: ShopItem, warn: AddRowWarning): ItemAndProductNames | undefined => {
+  return (cells, item, warn) => {
     const [{ variant, pool }, { sku = "" }] = [item, cells];
     const fit = (text: string, what: string): string => shortenWithWarning(cleanCellText(text), what, warn);
     // Two skus are two items, even if their product and options are the same.

@@ -61,7 +61,12 @@ export function mergedUnitsProblem({ sheet, header }: ItemTable): Finding | unde
 }
 
 /** Pass every record to `add`. `result` then gives the mark, or the question about the first ambiguous number. */
-export function surveyDecimalMarks(header: TableHeader, { currency, decimals }: ItemFileOptions) {
+interface MarkSurvey {
+  add(record: TableRecord): void;
+  result(): DecimalMark | Finding;
+}
+
+export function surveyDecimalMarks(header: TableHeader, { currency, decimals }: ItemFileOptions): MarkSurvey {
   const { columns, headings } = header;
   // The evidence, strongest first: the prices that `as exported` records, the numbers with one reading such as `2,5`,
   // and the marks that are only implied, by a currency without decimals or by a delivery's unread prices.
@@ -78,7 +83,7 @@ export function surveyDecimalMarks(header: TableHeader, { currency, decimals }: 
       !new Intl.NumberFormat("en", { style: "currency", currency }).format(1).includes("."));
   let question: Finding | undefined;
   return {
-    add({ line, cells, values }: TableRecord): void {
+    add({ line, cells, values }) {
       // A workbook's stored number says nothing about the decimal mark of its text cells.
       const textAt = (i: number): string => (values?.[i] ? "" : (cells[i] ?? ""));
       for (const mark of unreadIndexes.map((i) => detectCellDecimalMark(textAt(i))))
@@ -102,7 +107,7 @@ export function surveyDecimalMarks(header: TableHeader, { currency, decimals }: 
           if (readNumber(cell, { mark, decimals, currency }) === priceMinor) exported.add(mark);
       }
     },
-    result(): DecimalMark | Finding {
+    result() {
       const evidence = [exported, certain, implied].find(({ size }) => size > 0);
       const [mark = "."] = evidence ?? [];
       // With three decimals, `1.250` hardly means 1250, even if other numbers have a decimal comma.

@@ -3,7 +3,7 @@
  * another one. For example, a file with `Qty received` is probably a delivery, but a count would replace the stock.
  */
 
-import { finding } from "../findings/finding.ts";
+import { type Finding, finding } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import {
   isLineAmountHeading,
@@ -51,7 +51,7 @@ export function otherJobQuestion(
   { header, sheet }: ItemTable,
   currency: string,
   changesPrices: boolean,
-) {
+): Finding | undefined {
   const { headings, mapping, titles: above } = header;
   const rivals = mapping.rivals.filter(({ field }) => field === "quantity").map(({ index }) => index);
   const quantities =

@@ -42,7 +42,19 @@ import {
 import { columnFinder } from "./shops/shop-header.ts";
 import { isOwnExport, type TableHeader } from "./table-header.ts";
 
-export type RowConverter = ReturnType<typeof createRowConverter>;
+/** Pass all records to `scan`, then all to `rescan`, and then each to `convert`. */
+export interface RowConverter {
+  readonly sources: FileSources;
+  /** The columns that have been looked up by heading so far. */
+  readonly indexesRead: ReadonlySet<number>;
+  scan(record: TableRecord): void;
+  /** Whether `rescan` has anything to do. A table whose rows have nothing in common keeps none of them in memory. */
+  needsRescan(): boolean;
+  /** Collects the products of a table, or the sources of a shop's items. */
+  rescan(record: TableRecord): void;
+  /** A text completes "The row is skipped, because …". */
+  convert(record: TableRecord, warn: AddRowWarning): RowCells | string | Finding;
+}
 
 const unreadOptionsWarning = finding.unreadColumn`The options are not read, because they are not like "XL" or "size=42; color=red".`;
 const htmlTagPattern = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
@@ -50,11 +62,8 @@ const plainText = (html: string): string => htmlToPlainText(html.slice(0, scanne
 const comparableName = (name: string): string =>
   shortenText(nameKey(toSingleLine(name.slice(0, textCharactersMax))));
 
-/**
- * Pass all records to `scan`, then all to `rescan`, and then each to `convert`. `addsUpRows` says
- * that `plan` adds up an item's rows, so that rows of one name are not made into variants.
- */
-export function createRowConverter(header: TableHeader, job: Job, addsUpRows: boolean) {
+/** `addsUpRows` says that `plan` adds up an item's rows, so that rows of one name are not made into variants. */
+export function createRowConverter(header: TableHeader, job: Job, addsUpRows: boolean): RowConverter {
   const { shop, columns, mapping, restrictions, parentIndex } = header;
   const format = shop?.format;
   const headings = header.readableHeadings.map((heading, i) => heading || `Column ${i + 1}`);
@@ -77,7 +86,6 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
   const writeNames = uniqueNameWriter(format?.listsOnlyStock === true);
   const keepsTexts = changesOnlyStock(job) || format?.listsOnlyStock;
   const sources = new FileSources();
-  /** The columns that have been looked up by heading so far. */
   const indexesRead = new Set<number>();
   /** `null` for a name that several skus have. */
   const skuByName = new Map<string, string | null>();
@@ -176,7 +184,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
   return {
     sources,
     indexesRead,
-    scan(record: TableRecord): void {
+    scan(record) {
       if (format) {
         const row = toRow(record);
         if (!skipReason(row)) reader?.scan?.(row);
@@ -192,10 +200,8 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       mayHaveProducts ||= groups && known !== undefined;
       skuByName.set(key, known === null || (known && sku && known !== sku) ? null : known || sku);
     },
-    /** Whether `rescan` has anything to do. A table whose rows have nothing in common keeps none of them in memory. */
-    needsRescan: (): boolean => format !== undefined || mayHaveProducts,
-    /** Collects the products of a table, or the sources of a shop's items. */
-    rescan(record: TableRecord): void {
+    needsRescan: () => format !== undefined || mayHaveProducts,
+    rescan(record) {
       const row = toRow(record);
       if (!format) reader?.scan?.(row);
       const item = format && (skipReason(row) ?? reader?.read(row));
@@ -203,8 +209,7 @@ export function createRowConverter(header: TableHeader, job: Job, addsUpRows: bo
       const cells = { ...row.cells, ...item.cells };
       sources.add(findShopKeys(format, item, cells), cells.sku);
     },
-    /** A text completes "The row is skipped, because …". */
-    convert(record: TableRecord, warn: AddRowWarning): RowCells | string | Finding {
+    convert(record, warn) {
       const given = toRow(record, warn);
       const item = format || mayHaveProducts ? (skipReason(given) ?? reader?.read(given)) : undefined;
       if (typeof item === "string" || item instanceof Finding) return item;

@@ -14,6 +14,8 @@ import { isCodeHeading, isSingleUnit, saysPacks } from "./columns/stock-headings
 import { isExport, quantityColumnIndexes, type TableHeader } from "./table-header.ts";
 
 type Cells = readonly string[];
+type DetailsReader = (cells: Cells, row: ItemFileRow) => Partial<ItemFileRow>;
+type TotalsCheck = (cells: Cells) => string | Finding | undefined;
 
 /** The most columns that are read as bins, and as labels. This bounds the work for each row. */
 const columnsMax = 8;
@@ -25,7 +27,7 @@ export function itemText(cells: Cells, { columns }: TableHeader): string {
 }
 
 /** `location` is that of the rows that name none. */
-export function createStockDetailsReader(header: TableHeader, location: string | undefined) {
+export function createStockDetailsReader(header: TableHeader, location: string | undefined): DetailsReader {
   const { readableHeadings: headings, columns, mapping, vocabulary, shop } = header;
   const binIndexes = (mapping.byField.get("bin") ?? []).slice(0, columnsMax);
   // An export states the stock in the units in which it is sold.
@@ -40,7 +42,7 @@ export function createStockDetailsReader(header: TableHeader, location: string |
   const keyIndexes = [columns.get("sku") ?? [], columns.get("name") ?? []].flat();
   const labelIndexes = shop ? [] : [...new Set([...keyIndexes, ...others])];
   const onHandIndex = header.headings.indexOf(onHandAtExportHeading);
-  return (cells: Cells, { stocks }: ItemFileRow): Partial<ItemFileRow> => {
+  return (cells, { stocks }) => {
     const text = (i = -1): string => cellText((cells[i] ?? "").slice(0, textCharactersMax));
     const bin = foldName(binIndexes.map(text).join(" ")).trim();
     const binLocation = text(columns.get("location")) || location;
@@ -64,10 +66,10 @@ export function createStockDetailsReader(header: TableHeader, location: string |
  * Returns a function for every row in order, which gives the reason to skip a remark or a total. A total is skipped
  * only if it is the sum of all rows above it, or of those since the last total.
  */
-export function createTotalsCheck(header: TableHeader, isDelivery: boolean) {
+export function createTotalsCheck(header: TableHeader, isDelivery: boolean): TotalsCheck {
   const indexes = quantityColumnIndexes(header);
   let [all, sinceTotal, last] = [0, 0, { item: "", units: 0 }];
-  return (cells: Cells): string | Finding | undefined => {
+  return (cells) => {
     const item = itemText(cells, header);
     if (!item && !indexes.some((i) => /\p{N}/u.test(cells[i] ?? "")))
       return "it has neither an item nor a quantity";

@@ -47,11 +47,13 @@ export interface ItemFileOptions extends TableOptions {
   readonly skipUnknown?: boolean;
 }
 
+type ItemMapping = Mapping<ColumnField>;
+
 export interface TableHeader extends Headings {
   /** The headings, with "" for each column that the user wants ignored. */
   readonly readableHeadings: readonly string[];
   readonly vocabulary: Vocabulary<ColumnField>;
-  readonly mapping: Mapping<ColumnField>;
+  readonly mapping: ItemMapping;
   /** The index of each column whose cells are values of the item. */
   readonly columns: ReadonlyMap<ItemField, number>;
   /** The columns such as `quantity @ north`. */
@@ -146,7 +148,11 @@ export function mapItemColumns(
 }
 
 /** Returns the shop that exported the file, unless its format would read other columns than the user has named. */
-function findShop(headings: readonly string[], { byField }: NamedColumns<ColumnField>, job: Job) {
+function findShop(
+  headings: readonly string[],
+  { byField }: NamedColumns<ColumnField>,
+  job: Job,
+): ShopHeader | undefined {
   const shop = addsToStock(job) && byField.has("quantity") ? undefined : recognizeShop(headings);
   const [nameIndex] = byField.get("name") ?? [];
   const hasShopNames = shop?.format.columns.name?.some((one) => shop.columnIndexOf(one) === nameIndex);
@@ -166,16 +172,16 @@ function presetOf(shop: ShopHeader | undefined): ReadonlyMap<ColumnField, readon
   return preset;
 }
 
-const typedOptionsIndex = ({ byField }: Mapping<ColumnField>, headings: readonly string[]) =>
+const typedOptionsIndex = ({ byField }: ItemMapping, headings: readonly string[]): number | undefined =>
   byField.get("options")?.find((i) => headingKey(headings[i] ?? "") === "options");
 
 /**
  * Two headings mean the name in a table that has no other column of names: `Product`, unless the table has Bazaar's
  * columns for a product's variants, and `Description`, if nothing else names the items of a delivery or a count.
  */
-function standInForName(mapping: Mapping<ColumnField>, { headings, firstCells }: Headings, job: Job) {
-  const [{ byField, named }, optionsIndex] = [mapping, typedOptionsIndex(mapping, headings)];
-  const hasPairs = optionsIndex !== undefined && (firstCells.get(optionsIndex) ?? "=").includes("=");
+function standInForName(mapping: ItemMapping, row: Headings, job: Job): readonly number[] | undefined {
+  const [{ byField, named }, optionsIndex] = [mapping, typedOptionsIndex(mapping, row.headings)];
+  const hasPairs = optionsIndex !== undefined && (row.firstCells.get(optionsIndex) ?? "=").includes("=");
   if (byField.has("name") || named.byField.has("product") || hasPairs || byField.has("productTerms"))
     return undefined;
   const lacksItems = changesOnlyStock(job) && !byField.has("sku");
@@ -196,7 +202,8 @@ export const mappedIndexes = (header: TableHeader): number[] => [
 ];
 
 /** Returns a function that tells what the quantities at a location mean. */
-export function quantityMeanings({ headings, columns, perLocationColumns, shop, mapping }: TableHeader) {
+export function quantityMeanings(header: TableHeader): (location: string) => QuantityMeaning {
+  const { headings, columns, perLocationColumns, shop, mapping } = header;
   const meaningOf = (heading = ""): QuantityMeaning => inferQuantityMeaning(heading, headings);
   // `plan` adds a shop's committed units to its quantity, which gives the units on hand.
   const hasCommitted = shop?.format.committedHeadings?.some((one) => shop.columnIndexOf(one) !== undefined);
@@ -205,7 +212,7 @@ export function quantityMeanings({ headings, columns, perLocationColumns, shop, 
   const byLocation = new Map(
     perLocationColumns.map(({ name, heading }) => [nameKey(name), meaningOf(/^(.*?)@/.exec(heading)?.[1])]),
   );
-  return (location: string): QuantityMeaning => byLocation.get(nameKey(location)) ?? main;
+  return (location) => byLocation.get(nameKey(location)) ?? main;
 }
 
 /** Whether the file has the column `as exported`, in which Bazaar's own export records each item's values. */

@@ -12,7 +12,7 @@ import { isCorruptedCode, scientificNotationCodes } from "../cells/spoiled-codes
 import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemAndProductNames, ItemFileRow } from "../interpret/columns/item-row.ts";
 import { sourceKey } from "../interpret/item-source.ts";
-import { hasOptionsOf, productNameOf } from "./row-match.ts";
+import { hasOptionsOf, type MatchOutcome, productNameOf } from "./row-match.ts";
 
 /** The lists of values to search for, such as `{ ids: [7], names: ["Tea"], skus: [] }`. */
 type Keys<Names extends string> = {
@@ -32,9 +32,24 @@ export interface MarketLookup {
 type Items = readonly ItemRow[];
 type Rows = readonly ItemFileRow[];
 
-export type CandidateItems = ReturnType<typeof indexCandidates>;
+export interface CandidateItems {
+  withId(id: number): ItemRow | undefined;
+  /** The name is tried as written, and then normalized. */
+  withName(name?: string): ItemRow | undefined;
+  withSku(sku?: string): ItemRow | undefined;
+  withSource(source: ItemSource): ItemRow | undefined;
+  withVariantDigest(digest: string): Items;
+  withHandleOf(source: ItemSource): Items;
+  /** Returns those of the product's variants that were fetched. */
+  variantsOf(product?: string): Items;
+  readonly largestProductSize: number;
+  /** With `system`, returns only a source from that shop platform. */
+  sourceOf(item: ItemRow, system?: string): ItemSource | undefined;
+}
 
-export function indexCandidates(items: Items, sources: readonly FoundSource[] = []) {
+export type MatchBy<Identity> = (row: ItemFileRow, identity: Identity, items: CandidateItems) => MatchOutcome;
+
+export function indexCandidates(items: Items, sources: readonly FoundSource[] = []): CandidateItems {
   const sourceById = new Map(sources.map(({ item, source }) => [item, source]));
   const byKey = new Map<number | string, ItemRow>();
   for (const item of items) {
@@ -47,18 +62,15 @@ export function indexCandidates(items: Items, sources: readonly FoundSource[] = 
   const byVariantDigest = Map.groupBy(items, ({ id }) => sourceById.get(id)?.variant);
   const byProduct = Map.groupBy(items.filter(productNameOf), (item) => nameKey(productNameOf(item) ?? ""));
   return {
-    withId: (id: number) => byKey.get(id),
-    /** The name is tried as written, and then normalized. */
+    withId: (id) => byKey.get(id),
     withName: (name = "") => byKey.get(`name ${foldName(name)}`) ?? byKey.get(`name ${nameKey(name)}`),
     withSku: (sku = "") => byKey.get(`sku ${sku}`),
-    withSource: (source: ItemSource) => byKey.get(`source ${sourceKey(source)}`),
-    withVariantDigest: (digest: string): Items => byVariantDigest.get(digest) ?? [],
-    withHandleOf: ({ handle }: ItemSource): Items => byHandle.get(handle) ?? [],
-    /** Returns those of the product's variants that were fetched. */
-    variantsOf: (product = ""): Items => byProduct.get(nameKey(product)) ?? [],
+    withSource: (source) => byKey.get(`source ${sourceKey(source)}`),
+    withVariantDigest: (digest) => byVariantDigest.get(digest) ?? [],
+    withHandleOf: ({ handle }) => byHandle.get(handle) ?? [],
+    variantsOf: (product = "") => byProduct.get(nameKey(product)) ?? [],
     largestProductSize: [...byProduct.values()].reduce((size, { length }) => Math.max(size, length), 0),
-    /** With `system`, returns only a source from that shop platform. */
-    sourceOf(item: ItemRow, system?: string): ItemSource | undefined {
+    sourceOf(item, system) {
       const source = sourceById.get(item.id);
       return system === undefined || source?.system === system ? source : undefined;
     },
@@ -72,7 +84,8 @@ export const findBySku = ({ sku }: ItemFileRow, items: CandidateItems): ItemRow 
 const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
   [...new Set(values)].filter((value) => value !== undefined);
 
-const identityOf = (row: ItemFileRow) => row.shopExportIdentity ?? row.optionColumnsIdentity;
+const identityOf = (row: ItemFileRow): ItemFileRow["shopExportIdentity" | "optionColumnsIdentity"] =>
+  row.shopExportIdentity ?? row.optionColumnsIdentity;
 
 /** Lists the names that an import may have given the row's item and product, such as `Mug (mug-2) - Large`. */
 function namesOf(row: ItemFileRow): readonly Partial<ItemAndProductNames>[] {

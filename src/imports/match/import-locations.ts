@@ -11,7 +11,7 @@
 import type { LocationDefinition } from "../../market/definition/definition.ts";
 import { defaultLocation, onHand } from "../../market/items/item-stock.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
-import { newTextProblem, textProblem } from "../../market/values/names.ts";
+import { submittedTextProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { Finding, finding, type Phrase, phrase, quoteList } from "../findings/finding.ts";
 import { importLimits } from "../findings/limits.ts";
@@ -29,7 +29,8 @@ import { defaultFirst, type ItemFileRow, type RowStock } from "../interpret/colu
 import type { LocationInImportFile } from "../interpret/columns/store-columns.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 
-const renamingAdvice = (name: string) => phrase`For a renamed location, use ${askForSameLocation(name)}.`;
+const renamingAdvice = (name: string): Phrase =>
+  phrase`For a renamed location, use ${askForSameLocation(name)}.`;
 
 /** A finding lists the locations only if their names fit into this many characters. */
 const listedNamesLengthMax = 120;
@@ -91,7 +92,7 @@ export class ImportLocations {
       return finding.invalidLocation`The location ${{ location: known.name }} holds stock that is for sale, but the file's heading marks it as not for sale. Rename the column.`;
     if (known !== undefined) return known;
     const name = comparableText(given);
-    const nameProblem = textProblem(name) ?? newTextProblem(name);
+    const nameProblem = submittedTextProblem(name);
     if (nameProblem !== undefined) return finding.invalidLocation`The location ${{ name }} ${nameProblem}.`;
     if (!this.#mayAdd) {
       if (this.unknownNames.size < importLimits.listLengthMax) this.unknownNames.add(name);

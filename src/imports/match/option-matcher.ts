@@ -19,7 +19,7 @@ import {
   sourceKey,
   storedOptionDigests,
 } from "../interpret/item-source.ts";
-import { type CandidateItems, findBySku } from "./candidate-items.ts";
+import { type CandidateItems, findBySku, type MatchBy } from "./candidate-items.ts";
 import {
   hasOptionsOf,
   hasOtherSku,
@@ -57,23 +57,21 @@ function areSameOptions(ofRow: readonly Pair[], ofItem: readonly Pair[]): boolea
 }
 
 /** Returns the matcher for the rows of one file. */
-export function createOptionMatcher(questions: RowQuestions) {
+export function createOptionMatcher(questions: RowQuestions): MatchBy<OptionColumnsIdentity> {
   const families = new WeakMap<CandidateItems, Map<string, Family>>();
   const storedSources = new Set<string>();
 
   /** `plainItems` are the items without a product that earlier rows of this name have added. */
   function familyOf(product: string | undefined, plainItems: readonly ItemRow[], items: CandidateItems) {
-    const [known, key] = [
-      families.get(items) ?? new Map<string, Family>(),
-      `${product} ${plainItems[0]?.id}`,
-    ];
+    const known = families.get(items) ?? new Map<string, Family>();
+    const key = `${product} ${plainItems[0]?.id}`;
     const family =
       known.get(key) ?? indexFamily(new Set([...items.variantsOf(product), ...plainItems]), items);
     families.set(items, known.set(key, family));
     return family;
   }
 
-  return (given: ItemFileRow, identity: OptionColumnsIdentity, items: CandidateItems): MatchOutcome => {
+  return (given, identity, items) => {
     const { nameWithoutOptions: name, options, source } = identity;
     if (identity.possibleProductRow) {
       const labels = { skip: "Skip it: it describes the variants", item: "It is an item of its own" };

@@ -24,10 +24,19 @@ import {
   statedOptionsOf,
 } from "./row-match.ts";
 import type { RowQuestions } from "./row-questions.ts";
-import { createShopMatcher } from "./shop-matcher.ts";
+import { createShopMatcher, type ShopMatcher } from "./shop-matcher.ts";
+
+interface RowMatcher extends Omit<ShopMatcher, "match"> {
+  match(row: ItemFileRow, items: CandidateItems): MatchOutcome;
+}
 
 /** Returns the matcher for the rows of one file. `market` is the id that marks this market's exports. */
-export function createRowMatcher(file: ItemFile, job: Job, market: string, questions: RowQuestions) {
+export function createRowMatcher(
+  file: ItemFile,
+  job: Job,
+  market: string,
+  questions: RowQuestions,
+): RowMatcher {
   const shop = createShopMatcher(file, questions);
   const matchByOptions = createOptionMatcher(questions);
   /** By item id, the options of the first row that has the item's sku, but not its options. */

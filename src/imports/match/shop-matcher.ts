@@ -12,7 +12,7 @@ import { nameKey } from "../interpret/columns/exported-item.ts";
 import type { ItemFileRow, ShopExportIdentity } from "../interpret/columns/item-row.ts";
 import type { ItemFile } from "../interpret/item-file.ts";
 import { genericTableSystem, sourceKey } from "../interpret/item-source.ts";
-import { type CandidateItems, findBySku } from "./candidate-items.ts";
+import { type CandidateItems, findBySku, type MatchBy } from "./candidate-items.ts";
 import { hasOtherSku, isSameName, type MatchOutcome, productNameOf, type RowMatch } from "./row-match.ts";
 import type { RowQuestions } from "./row-questions.ts";
 
@@ -25,8 +25,16 @@ const hasNameOf = (item: ItemRow, { plainNames, namesWithId }: ShopExportIdentit
     ({ name, product = name }) => isSameName(item.name, name) || isSameName(productNameOf(item), product),
   );
 
+export interface ShopMatcher {
+  readonly match: MatchBy<ShopExportIdentity>;
+  /** Call it after the file's last row, and pass each returned row to `match` again. */
+  takeDeferred(): ItemFileRow[];
+  /** A product's new name applies to all of its variants. Returns the edits of the variants that the file omits. */
+  editsOfOmittedVariants(): readonly RowMatch[];
+}
+
 /** Returns the matcher for the rows of one file. */
-export function createShopMatcher(file: ItemFile, questions: RowQuestions) {
+export function createShopMatcher(file: ItemFile, questions: RowQuestions): ShopMatcher {
   const shopNames = new ShopNames();
   const linesBySource = new Map<string, number>();
   /** The ids of the items that rows have matched, and whether only the plain name spoke for that. */
@@ -168,14 +176,12 @@ export function createShopMatcher(file: ItemFile, questions: RowQuestions) {
 
   return {
     match,
-    /** Call it after the file's last row, and pass each returned row to `match` again. */
-    takeDeferred(): ItemFileRow[] {
+    takeDeferred() {
       const rows = deferred ?? [];
       deferred = undefined;
       return rows;
     },
-    /** A product's new name applies to all of its variants. Returns the edits of the variants that the file omits. */
-    editsOfOmittedVariants: (): readonly RowMatch[] =>
+    editsOfOmittedVariants: () =>
       [...shopNames.movedVariants].flatMap(([id, edit]) => (isMatchedByName.has(id) ? [] : edit)),
   };
 }

@@ -12,7 +12,15 @@ import type { MarketLookup } from "../match/candidate-items.ts";
 import type { ItemChange, ItemEdit } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 
-export function createChangeWriter(market: MarketLookup, { locations, findings }: PlanContext) {
+interface ChangeWriter {
+  readonly parts: readonly Uint8Array[];
+  add(change: ItemChange): void;
+  /** Writes the locations that the file has added so far, and then the added changes, which may refer to them. */
+  flush(): Promise<void>;
+  finish(): Promise<void>;
+}
+
+export function createChangeWriter(market: MarketLookup, { locations, findings }: PlanContext): ChangeWriter {
   const parts: Uint8Array[] = [];
   const components = new BundleComponents();
   const unwritten: ItemChange[] = [];
@@ -22,7 +30,6 @@ export function createChangeWriter(market: MarketLookup, { locations, findings }
   const currentPart = new ByteWriter(importLimits.partBytes + 1_024);
   let [rowsWritten, locationsWritten] = [0, 0];
 
-  /** Writes the locations that the file has added so far, and then the added changes, which may refer to them. */
   async function flush(): Promise<void> {
     for (const added of locations.added.slice(locationsWritten)) encode({ kind: "add-location", ...added });
     locationsWritten = locations.added.length;
@@ -69,7 +76,7 @@ export function createChangeWriter(market: MarketLookup, { locations, findings }
       parts.push(currentPart.finish());
   }
 
-  return { parts, add: (change: ItemChange) => unwritten.push(change), flush, finish };
+  return { parts, add: (change) => unwritten.push(change), flush, finish };
 }
 
 /**

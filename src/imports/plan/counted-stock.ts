@@ -22,6 +22,8 @@ export interface Count extends RowStock {
   readonly bin: string;
 }
 
+export type Counts = readonly Count[];
+
 export const countsOf = ({ stocks = [], line, bin = "" }: ItemFileRow): Count[] =>
   stocks.map((stock) => ({ ...stock, line, bin }));
 
@@ -38,12 +40,12 @@ export const requiresLocation = ({ location, file }: PlanContext): boolean =>
  */
 export function countedDeltas(
   item: ItemRow,
-  counts: readonly Count[],
+  counts: Counts,
   unstocked: readonly string[],
   context: PlanContext,
 ): PlannedDeltas {
   if (waitsForLocation(item, counts, context)) return undefined;
-  const deltas: StockDelta[] | Finding = uncountedDeltas(item, counts, context);
+  const deltas = uncountedDeltas(item, counts, context);
   if (deltas instanceof Finding) return deltas;
   for (const count of counts.filter((one) => isCurrent(one, item, context))) {
     const delta = deltaToReach(count, item, context);
@@ -75,7 +77,7 @@ function isCurrent(count: Count, item: ItemRow, { questions, file }: PlanContext
 }
 
 /** A count without a location would go to `default`, although the market may have the same units elsewhere. */
-function waitsForLocation(item: ItemRow, counts: readonly Count[], context: PlanContext): boolean {
+function waitsForLocation(item: ItemRow, counts: Counts, context: PlanContext): boolean {
   const count = counts.find((one) => one.lacksLocation);
   if (count === undefined || !requiresLocation(context)) return false;
   const stocks = stockByLocation(item);
@@ -99,7 +101,7 @@ function waitsForLocation(item: ItemRow, counts: readonly Count[], context: Plan
 }
 
 /** Empties `default` if a shop lists the item's entire stock by store. Warns of any other units that the count omits. */
-function uncountedDeltas(item: ItemRow, counts: readonly Count[], { file }: PlanContext) {
+function uncountedDeltas(item: ItemRow, counts: Counts, { file }: PlanContext): StockDelta[] | Finding {
   const [first] = counts;
   if (first === undefined) return [];
   const warn = (warning: Finding): void => file.rowWarnings.add(first.line, warning);

@@ -35,14 +35,24 @@ import { newSkuProblem, otherNameFinding } from "./texts-and-price.ts";
 /** Undefined if there is nothing to record, at least not yet. */
 type Outcome = ItemChange | Finding | undefined;
 
-export type ImportPlan = Awaited<ReturnType<typeof planChanges>>;
+export interface ImportPlan {
+  readonly findings: FindingList;
+  /** The numbers of rows by outcome. `keptStocks` counts the rows whose differing quantity was ignored. */
+  readonly totals: Record<ItemChange["kind"] | "skipped" | "keptStocks", number>;
+  /** The rows that were skipped because they match no item. `rows` has only the first ones. */
+  readonly skippedUnknown: { count: number; rows: Pick<ItemFileRow, "line" | "name" | "sku">[] };
+  readonly preview: ChangePreview;
+  readonly parts: readonly Uint8Array[];
+  /** Whether a row that has only a name and options changes an item, or repeats an earlier row's item. */
+  readonly reliesOnNames: boolean;
+}
 
 export async function planChanges(
   file: ItemFile,
   options: PlanOptions,
   lookup: MarketLookup,
   locations = new ImportLocations(),
-) {
+): Promise<ImportPlan> {
   const { job, market, delivery, itemsMax, areItemsNew } = options;
   const [questions, findings] = [new RowQuestions(job.answers), new FindingList()];
   const context: PlanContext = {
@@ -53,10 +63,8 @@ export async function planChanges(
     findings,
     possibleLocations: new Set(),
   };
-  /** The numbers of rows by outcome. `keptStocks` counts the rows whose differing quantity was ignored. */
   const totals = { added: 0, changed: 0, unchanged: 0, skipped: 0, keptStocks: 0 };
-  /** The rows that were skipped because they match no item. `rows` has only the first ones. */
-  const skippedUnknown = { count: 0, rows: [] as Pick<ItemFileRow, "line" | "name" | "sku">[] };
+  const skippedUnknown: ImportPlan["skippedUnknown"] = { count: 0, rows: [] };
   const preview = new ChangePreview();
   const writer = createChangeWriter(lookup, context);
   const matcher = createRowMatcher(file, job, market, questions);
@@ -66,8 +74,7 @@ export async function planChanges(
   const matchedByName = new Set<number>();
   const survey = { hasCounts: false, hasKnownItems: false, isForeignExport: false, withoutQuantity: 0 };
   let changesPrices = false;
-  /** Whether a row that has only a name and options changes an item, or repeats an earlier row's item. */
-  let reliesOnNames = false as boolean;
+  let reliesOnNames = false;
   let batchSize: number = importLimits.rowsPerBatch;
 
   for (const column of file.perLocationColumns) {

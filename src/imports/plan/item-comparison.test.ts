@@ -18,7 +18,9 @@ import { saleDatesProblem } from "./item-terms.ts";
 
 type RowComparison = ItemChange | Finding | undefined;
 
-const atDefault = (quantity: number) => [{ location: "default", quantity, lacksLocation: true } as const];
+const atDefault = (quantity: number): { location: string; quantity: number; lacksLocation: true }[] => [
+  { location: "default", quantity, lacksLocation: true },
+];
 
 const headings = "name,sku,description,retired,max per order,available from,unit";
 const file = await openItemFile(Buffer.from(`${headings}\nA,B,C,no,1,,g`), {

@@ -3,7 +3,7 @@
 import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
 import { type ItemTerms, salePeriodProblem, type TermsChange } from "../../market/items/item-terms.ts";
 import { type TermName, termDeclarations, termNames } from "../../market/items/term-declarations.ts";
-import { newTextProblem, textProblem } from "../../market/values/names.ts";
+import { submittedTextProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { saysNoPattern, saysYesPattern } from "../cells/cell-text.ts";
 import { Finding, finding } from "../findings/finding.ts";
@@ -32,7 +32,7 @@ function parseTermCell(column: TermName, cell: string): TermValue | Finding {
       return parseIsoTime(cell) ?? finding.invalidValue`The time ${isoTimeAdvice}; got ${{ cell }}.`;
     case "text": {
       const text = comparableText(cell);
-      const problem = textProblem(text) ?? newTextProblem(text);
+      const problem = submittedTextProblem(text);
       return problem === undefined ? text : finding.invalidValue`The ${column} ${{ text }} ${problem}.`;
     }
   }

@@ -9,7 +9,7 @@
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../market/items/item-links.ts";
 import type { ItemTerms } from "../../market/items/item-terms.ts";
 import { productTermNames, type TermName, termKindOf } from "../../market/items/term-declarations.ts";
-import { newNameProblem, newTextProblem, textProblem } from "../../market/values/names.ts";
+import { newNameProblem, submittedTextProblem, textProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Pair } from "../cells/pair-list.ts";
 import { mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
@@ -92,7 +92,7 @@ function readOptions(pairs: readonly Pair[]): readonly Pair[] | Finding {
   for (const { name, value } of options) {
     if (name === "" || value === "")
       return finding.invalidLink`The option ${{ option: name + value }} needs a name and a value, as in "size=42; color=red".`;
-    const reason = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
+    const reason = submittedTextProblem(name) ?? submittedTextProblem(value);
     if (reason !== undefined)
       return finding.invalidLink`The option ${{ value: `${name}=${value}` }} ${reason}.`;
   }

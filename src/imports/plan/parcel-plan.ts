@@ -14,7 +14,7 @@ import type { Command, Refusal } from "../../app/schema.ts";
 import { linesToShip, parcelsWithTracking } from "../../features/orders/fulfillments.ts";
 import { hasDuplicateLine } from "../../features/orders/returns.ts";
 import { position } from "../../lib/units.ts";
-import { parcelAtLocation } from "../../market/changes/parcel-at-location.ts";
+import { type PackedLine, parcelAtLocation } from "../../market/changes/parcel-at-location.ts";
 import { partsFromPickList } from "../../market/changes/parcel-parts.ts";
 import {
   eventsOfKind,
@@ -152,7 +152,10 @@ function commandFromRows({ rows, state, packingView }: ImportedParcel): FulfillC
 }
 
 /** Returns the share of the rows' location, if the pick list has that location and the rows name no order lines. */
-function shareOf(parcel: ImportedParcel, { lines, location = "" }: FulfillCommand) {
+function shareOf(
+  parcel: ImportedParcel,
+  { lines, location = "" }: FulfillCommand,
+): readonly PackedLine[] | Finding | undefined {
   const { packingView, restOfPickList: parts } = parcel;
   const listed = parts.find((part) => foldName(part.location) === foldName(location))?.location;
   if (lines !== undefined || listed === undefined) return undefined;

@@ -14,7 +14,7 @@ import { Finding, finding, type Phrase } from "../findings/finding.ts";
 import { askForLocation } from "../findings/remedies.ts";
 import { type ItemFileRow, rowQuantities } from "../interpret/columns/item-row.ts";
 import { isSameName } from "../match/row-match.ts";
-import { type Count, countedDeltas, countsOf, requiresLocation } from "./counted-stock.ts";
+import { type Count, type Counts, countedDeltas, countsOf, requiresLocation } from "./counted-stock.ts";
 import { changeOf, type ItemChange, type PlannedDeltas, stockEdit } from "./item-change.ts";
 import type { PlanContext } from "./plan-context.ts";
 import { describeStock, noOwnStockProblem, stockProblem } from "./stock-limits.ts";
@@ -35,46 +35,50 @@ const bundleWarning = finding.stockMeaning`Only the bundle's own stock rises, an
 export const hasCount = (row: ItemFileRow): boolean =>
   rowQuantities(row).length > 0 || row.locationsNotCarryingItem !== undefined;
 
-export function createStockTally(context: PlanContext) {
+interface StockTally {
+  /** A blank bin needs its item too, because a count must not cover only some of an item's bins. */
+  needsItem(row: ItemFileRow): boolean;
+  add(row: ItemFileRow, item: ItemRow): void;
+  /** Yields each item's change or problem, or undefined if it has none yet. */
+  changes(): Iterable<ItemChange | Finding | undefined>;
+}
+
+export function createStockTally(context: PlanContext): StockTally {
   const items = new Map<number, TalliedItem>();
   /** The rows' units of measure that differ from those of their items. */
   const otherUnits = new Set<string>();
 
-  /** A blank bin needs its item too, because a count must not cover only some of an item's bins. */
-  function needsItem(row: ItemFileRow): boolean {
-    if (!context.delivery) return hasCount(row) || hasBin(row);
-    return rowQuantities(row).some(({ quantity }) => quantity > 0);
-  }
-
-  function add(row: ItemFileRow, item: ItemRow): void {
-    const { line, unitOfMeasure: unit } = row;
-    const counts = countsOf(row);
-    const tallied = items.get(item.id) ?? { line, item, counts, otherRows: [] };
-    if (items.has(item.id)) tallied.counts.push(...counts);
-    else items.set(item.id, tallied);
-    if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
-    if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
-    if (otherUnits.size < listedUnitsMax) otherUnits.add(unit);
-    context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
-      return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
-    });
-  }
-
-  /** Yields each item's change or problem, or undefined if it has none yet. */
-  function* changes(): Iterable<ItemChange | Finding | undefined> {
-    for (const tallied of items.values()) {
-      const { line, item } = tallied;
-      items.delete(item.id);
-      const deltas = context.delivery ? receivedDeltas(tallied, context) : talliedDeltas(tallied, context);
-      if (deltas instanceof Finding) yield deltas.at(deltas.details.line ?? line);
-      else yield deltas && changeOf(line, item, stockEdit(item, deltas));
-    }
-  }
-
-  return { needsItem, add, changes };
+  return {
+    needsItem(row) {
+      if (!context.delivery) return hasCount(row) || hasBin(row);
+      return rowQuantities(row).some(({ quantity }) => quantity > 0);
+    },
+    add(row, item) {
+      const { line, unitOfMeasure: unit } = row;
+      const counts = countsOf(row);
+      const tallied = items.get(item.id) ?? { line, item, counts, otherRows: [] };
+      if (items.has(item.id)) tallied.counts.push(...counts);
+      else items.set(item.id, tallied);
+      if (counts.length === 0 || row.locationsNotCarryingItem) tallied.otherRows.push(row);
+      if (unit === undefined || !hasCount(row) || isSameName(unit, item.terms?.unit)) return;
+      if (otherUnits.size < listedUnitsMax) otherUnits.add(unit);
+      context.questions.ask("unit", line, { confirm: "Yes, read them as they are" }, () => {
+        return finding.unknownUnit`The file has units that may not be single pieces: ${{ units: [...otherUnits] }}. If you sell their contents singly, write the single units in all such rows. Or are the quantities right as they are?`;
+      });
+    },
+    *changes() {
+      for (const tallied of items.values()) {
+        const { line, item } = tallied;
+        items.delete(item.id);
+        const deltas = context.delivery ? receivedDeltas(tallied, context) : talliedDeltas(tallied, context);
+        if (deltas instanceof Finding) yield deltas.at(deltas.details.line ?? line);
+        else yield deltas && changeOf(line, item, stockEdit(item, deltas));
+      }
+    },
+  };
 }
 
-const byLocation = (counts: Counts) => Map.groupBy(counts, ({ location }) => location);
+const byLocation = (counts: Counts): Map<string, Count[]> => Map.groupBy(counts, ({ location }) => location);
 
 function receivedDeltas({ line, item, counts }: TalliedItem, context: PlanContext): PlannedDeltas {
   const { file, location, questions, delivery } = context;
@@ -114,14 +118,12 @@ function talliedDeltas({ item, counts, otherRows }: TalliedItem, context: PlanCo
 }
 
 /** Returns one count for all those of a location, or undefined if they wait for an answer. */
-function totalOf(group: readonly Count[], item: ItemRow, context: PlanContext): Count | undefined {
+function totalOf(group: Counts, item: ItemRow, context: PlanContext): Count | undefined {
   const first = group.find(({ lacksLocation }) => lacksLocation) ?? (group[0] as Count);
   const quantity = countedUnits(group, () => describeStock(item, first.location), context);
   const onHandAtExport = group.find((one) => one.onHandAtExport !== undefined)?.onHandAtExport;
   return quantity === undefined ? undefined : { ...first, quantity, onHandAtExport };
 }
-
-type Counts = readonly Count[];
 
 /** The search for a subtotal tries at most this many sums. If there are more, the user is asked. */
 const sumsMax = 4_096;

@@ -4,13 +4,7 @@
  */
 
 import type { ItemRow } from "../../market/tables/rows.ts";
-import {
-  nameProblem,
-  newNameProblem,
-  newTextProblem,
-  skuProblem,
-  textProblem,
-} from "../../market/values/names.ts";
+import { nameProblem, newNameProblem, skuProblem, submittedTextProblem } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { isCorruptedCode, isDateConvertedFrom, mayBeConvertedFrom } from "../cells/spoiled-codes.ts";
 import { type Finding, finding, phrase } from "../findings/finding.ts";
@@ -71,7 +65,7 @@ function invalidTextProblem(field: TextField, value: string): Finding | undefine
     const reason = field === "sku" ? skuProblem(value) : (nameProblem(value) ?? newNameProblem(value));
     return reason === undefined ? undefined : finding.invalidValue`The ${field} ${{ value }} ${reason}.`;
   }
-  const reason = textProblem(value) ?? newTextProblem(value);
+  const reason = submittedTextProblem(value);
   if (reason === undefined) return undefined;
   return finding.invalidValue`The ${field} ${{ value }} ${reason}. Correct it, or leave the column out with ${columnRemedy(rowFields[field], "")}.`;
 }

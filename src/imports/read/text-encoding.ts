@@ -5,7 +5,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { setImmediate } from "node:timers/promises";
-import { type Finding, finding, phrase } from "../findings/finding.ts";
+import { type Finding, finding, type Phrase, phrase } from "../findings/finding.ts";
 import { askForEncoding, remedy, saveAsCsvAdvice } from "../findings/remedies.ts";
 
 /** The starts of files that are not text, or not in an encoding of `TextDecoder`. */
@@ -53,7 +53,7 @@ function resolveLabel(label: string): string | Finding {
   }
 }
 
-const encodingRemedy = (value: string, label: string) =>
+const encodingRemedy = (value: string, label: string): Phrase =>
   remedy(`--encoding ${value} (${label})`, { parameter: "encoding", value, label });
 
 /** Shows the first line that is not UTF-8 as each common encoding reads it, so that the user can pick the right one. */

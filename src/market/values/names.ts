@@ -89,6 +89,10 @@ export function newTextProblem(text: string): string | undefined {
   return character && `has the invisible character ${character}; delete it`;
 }
 
+/** Applies both checks that a newly submitted text must pass. */
+export const submittedTextProblem = (text: string): string | undefined =>
+  textProblem(text) ?? newTextProblem(text);
+
 /** Rejects a new item's name if it is `.` or `..`, or has unnecessary invisible characters. */
 export function newNameProblem(name: string): string | undefined {
   if (name === "." || name === "..") return "cannot be used in a URL path; choose a name other than . or ..";

@@ -94,16 +94,14 @@ export function createQueryParser<E extends Entries>(
   };
 }
 
-export const parameter = <T>(
-  description: string,
-  schema: Reader<T>,
-): v.ExactOptionalSchema<Reader<T>, undefined> => optional(describe(description, schema));
+export type Parameter<T> = v.ExactOptionalSchema<Reader<T>, undefined>;
+
+export const parameter = <T>(description: string, schema: Reader<T>): Parameter<T> =>
+  optional(describe(description, schema));
 
 /** Declares a query parameter that may be repeated. `schema` validates the list of all its values. */
-export const repeatedParameter = <T>(
-  description: string,
-  schema: Reader<T>,
-): ReturnType<typeof parameter<T>> => Object.assign(parameter(description, schema), { isRepeated: true });
+export const repeatedParameter = <T>(description: string, schema: Reader<T>): Parameter<T> =>
+  Object.assign(parameter(description, schema), { isRepeated: true });
 
 export const allDigits = /^[0-9]+$/;
 

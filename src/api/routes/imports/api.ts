@@ -5,7 +5,7 @@ import { shopNames } from "../../../imports/interpret/shops/shop-header.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { allowOperators } from "../../http/request/caller.ts";
 import { route } from "../../http/route.ts";
-import { describe } from "../../http/schemas/reader.ts";
+import { describe, type Reader } from "../../http/schemas/reader.ts";
 import {
   array,
   boolean,
@@ -23,7 +23,7 @@ import { importOptions } from "./import-parameters.ts";
 import { ImportSlot } from "./import-slot.ts";
 import { columnTableSchema, sheetSchema, tableBody, tableReadingFields } from "./reading-schemas.ts";
 
-const previewedValue = (description: string) =>
+const previewedValue = (description: string): Reader =>
   rawJsonSchema({ description, type: ["string", "number", "boolean", "null"] });
 
 const changedValueSchema = namedSchema(

@@ -8,7 +8,8 @@ import {
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { allItems, importSuccessfully, problemsWithDefaults } from "./import.test-support.ts";
 
-const mugs = async (world: World) => (await allItems(world)).find(({ sku }) => sku === "M")?.quantity;
+const mugs = async (world: World): Promise<number | undefined> =>
+  (await allItems(world)).find(({ sku }) => sku === "M")?.quantity;
 
 test("a count sheet does not undo what has left or arrived since its export", async (t) => {
   const world = await startWorldForTest(t);

@@ -6,7 +6,10 @@ import fc from "fast-check";
 import { DeliveryNote } from "../../../imports/plan/delivery-note.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { formatHash } from "../../../lib/hash128.ts";
-import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import {
   allItems,
   exportItemsText,
@@ -18,7 +21,9 @@ import {
 
 const twelveMugs = "SKU,Qty Received\nMUG-1,12";
 
-async function openMugShop(t: TestContext) {
+async function openMugShop(
+  t: TestContext,
+): Promise<{ world: World; stockOf(name?: string): Promise<unknown> }> {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity\nMug,MUG-1,5,500");
   const stockOf = async (name = "Mug") => (await world.get(`/stocks/${name}`)).body.data.quantity;

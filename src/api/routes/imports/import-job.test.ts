@@ -3,7 +3,10 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Choice } from "../../../imports/findings/finding.ts";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
-import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import {
   allItems,
   exportItemsText,
@@ -26,12 +29,18 @@ const shipped = "SKU,Quantity,Ship Qty,Backorder\nMUG-1,10,6,4";
 const counted = "SKU,On Hand,Count\nCUP-1,100,93";
 const priced = "SKU,Qty Received,Unit Price\nMUG-1,12,4.10";
 
+interface Shop {
+  readonly world: World;
+  stocks(): Promise<number[]>;
+  /** Expects each answer to be offered in turn, and nothing to change until the last. */
+  answer(body: string | Uint8Array, query: string, ...answers: string[]): Promise<void>;
+}
+
 /** Opens a shop with 13 mugs and 50 cups. */
-async function openShop(t: TestContext) {
+async function openShop(t: TestContext): Promise<Shop> {
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity\nMug,MUG-1,12.90,13\nCup,CUP-1,5,50");
   const stocks = async () => (await allItems(world)).slice(-2).map(({ quantity }) => quantity);
-  /** Expects each answer to be offered in turn, and nothing to change until the last. */
   async function answer(body: string | Uint8Array, query: string, ...answers: string[]) {
     const before = await allItems(world);
     let path = `/stocks/import${query}`;

@@ -4,7 +4,10 @@ import { type TestContext, test } from "node:test";
 import { readRecords } from "../../../imports/cells/table-records.ts";
 import type { Remedy } from "../../../imports/findings/finding.ts";
 import { buildWorkbook, sheetXml } from "../../../imports/read/xlsx/workbook.test-support.ts";
-import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { allItems, exportItemsText, importSuccessfully } from "./import.test-support.ts";
 
 interface Shown {
@@ -21,8 +24,15 @@ interface DryRun {
 
 const receive = "job=receive&delivery=A";
 
+interface Shop {
+  readonly world: World;
+  dryRun(file: string | Uint8Array, query: string): Promise<DryRun>;
+  /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
+  follow(file: string, query: string, code: string, value: string): Promise<number[]>;
+}
+
 /** Opens a shop with 10 shirts in each of the sizes S and L, and 10 kg of tea. */
-async function openShop(t: TestContext) {
+async function openShop(t: TestContext): Promise<Shop> {
   const world = await startWorldForTest(t);
   await importSuccessfully(
     world,
@@ -36,7 +46,6 @@ async function openShop(t: TestContext) {
     const body = JSON.parse(await response.text());
     return (body.data ?? body.error) as DryRun;
   };
-  /** Expects one question with this code, follows its remedy with this value, and returns the stocks. */
   async function follow(file: string, query: string, code: string, value: string): Promise<number[]> {
     const { problems } = await dryRun(file, `${query}`);
     assert.deepEqual(

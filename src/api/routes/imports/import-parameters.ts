@@ -8,13 +8,18 @@ import {
   itemColumnFields,
   stockFields,
 } from "../../../imports/interpret/columns/item-fields.ts";
-import { type FieldList, parseColumnAnswers } from "../../../imports/map/column-answers.ts";
+import {
+  type ColumnAnswers,
+  type FieldList,
+  parseColumnAnswers,
+} from "../../../imports/map/column-answers.ts";
 import { anyText, newText, oneOfWords, text } from "../../http/schemas/fields.ts";
 import { field, Invalid, invalid, type ValuesOf } from "../../http/schemas/reader.ts";
-import { parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
+import { type Parameter, parameter, queryBoolean, repeatedParameter } from "../../http/schemas/url.ts";
 
 const pairList = { type: "array", items: { type: "string", pattern: "=" } } as const;
-const withoutEffect = (habit: string) => parameter(`Has no effect. Bazaar always ${habit}.`, queryBoolean);
+const withoutEffect = (habit: string): Parameter<boolean> =>
+  parameter(`Has no effect. Bazaar always ${habit}.`, queryBoolean);
 
 /** The parameters about questions, which the import of parcels has too. */
 export const questionParameters = {
@@ -45,7 +50,7 @@ export const columnParameter = <Field extends string>(
   fields: FieldList<Field>,
   name: Field,
   heading: string,
-) =>
+): Parameter<ColumnAnswers<Field>> =>
   repeatedParameter(
     `Says what a column of the file is, by its heading or its number. \`${name}=${heading}\` reads the ${name} from that column, and \`${name}=4\` from the fourth. \`${name}=\` says that no column has it, and \`ignore=4\` that the fourth is not read. Repeat this parameter for each column.`,
     field(pairList, (values) => {

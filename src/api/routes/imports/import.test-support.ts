@@ -1,6 +1,6 @@
 /** Test helpers that import files into an in-process market, and read its items back. */
 import assert from "node:assert/strict";
-import type { World } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import type { Answer, World } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 
 interface ImportOutcome {
   readonly added: number;
@@ -27,13 +27,15 @@ export interface Item {
   readonly requiresShipping?: true;
 }
 
+type Problems = readonly { code: string; problem: string }[];
+
 export const setStockQuery = "?setStock=true";
 
-const postWithDefaults = (world: World, body: string, query: string) =>
+const postWithDefaults = (world: World, body: string, query: string): Promise<Answer> =>
   world.get(`/stocks/import${query}`, { method: "POST", body });
 
 /** The built-in items have no skus, so this says that added items are new, unless the query has `similar`. */
-export const postImport = (world: World, body: string, query = "") =>
+export const postImport = (world: World, body: string, query = ""): Promise<Answer> =>
   postWithDefaults(
     world,
     body,
@@ -41,11 +43,11 @@ export const postImport = (world: World, body: string, query = "") =>
   );
 
 /** Imports the file with no answers but those of the query. Returns the problems that stop it. */
-export async function problemsWithDefaults(world: World, file: string, query = "") {
+export async function problemsWithDefaults(world: World, file: string, query = ""): Promise<Problems> {
   const { error } = (await postWithDefaults(world, file, query)).body;
   if (error === undefined) return [];
   assert.equal(error.reason, "file-refused", error.message);
-  return (error as unknown as { problems: readonly { code: string; problem: string }[] }).problems;
+  return (error as unknown as { problems: Problems }).problems;
 }
 
 export async function importSuccessfully(world: World, file: string, query = ""): Promise<ImportOutcome> {

@@ -5,8 +5,8 @@ import { startWorldForTest } from "../../../processes/frontend/test-support/fake
 import { allItems, importErrorMessage, importSuccessfully, setStockQuery } from "./import.test-support.ts";
 
 const csvWithHeadings =
-  (headings: string) =>
-  (...rows: readonly string[]): string =>
+  (headings: string): ((...rows: readonly string[]) => string) =>
+  (...rows) =>
     [headings, ...rows].join("\n");
 const sizeFile = csvWithHeadings("name,size,price,quantity");
 const colourFile = csvWithHeadings("name,sku,color,price,quantity");

@@ -26,8 +26,8 @@ const describeImportedItems = async (world: World): Promise<readonly string[]> =
   (await importedItems(world)).map(({ name, price, quantity }) => `${name}: ${quantity} at ${price}`);
 
 const csvWithHeadings =
-  (headings: string) =>
-  (...rows: readonly string[]): string =>
+  (headings: string): ((...rows: readonly string[]) => string) =>
+  (...rows) =>
     [headings, ...rows.map((row) => `${row},T`)].join("\n");
 const shopifyProductsFile = csvWithHeadings(
   "Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type",

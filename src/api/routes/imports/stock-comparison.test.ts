@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { startWorldForTest } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
+import {
+  startWorldForTest,
+  type World,
+} from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import {
   exportItemsText,
   importErrorMessage,
@@ -10,7 +13,11 @@ import {
 } from "./import.test-support.ts";
 
 /** Starts a market with ten mugs on the shelf, of which three are held, or sold but not yet shipped. */
-async function startMarketWithMugs(t: TestContext, heading = "quantity", path = "/orders") {
+async function startMarketWithMugs(
+  t: TestContext,
+  heading = "quantity",
+  path = "/orders",
+): Promise<{ world: World; count(file: string, query?: string): Promise<unknown>; sheet: string }> {
   const world = await startWorldForTest(t);
   await importSuccessfully(
     world,

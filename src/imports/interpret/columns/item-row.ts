@@ -22,17 +22,11 @@ export interface RowCells {
 /** One parsed row. A field is absent if its cell is empty. */
 export interface ItemFileRow extends RowIdentity {
   readonly line: number;
-  /**
-   * The error of the first unreadable cell. The import reports this error, except if the row is skipped because it
-   * matches no item (the parameter `skipUnknown`).
-   */
+  /** The error of the first unreadable cell. It is reported unless `skipUnknown` skips the row for matching no item. */
   readonly unreadableCell?: Finding;
   readonly name?: string;
   readonly sku?: string;
-  /**
-   * The cell under `Product ID`. Bazaar 0.3 stored this cell as the sku, even if the file had a sku column. So an
-   * existing item may have this value as its sku.
-   */
+  /** The cell in the header's column `productIdIndex`. An item that Bazaar 0.3 imported may have it as its sku. */
   readonly productIdCell?: string;
   readonly description?: string;
   readonly category?: string;

@@ -7,6 +7,7 @@ import {
   stripNumberFormatting,
   unambiguousNumber,
 } from "../../cells/numbers.ts";
+import type { Pair } from "../../cells/pair-list.ts";
 import { shopPriceDecimals } from "../columns/read-item-row.ts";
 import { groupedRows, type RowLayout } from "./grouped-rows.ts";
 import { numberedColumns, optionCharactersMax, optionsIn } from "./option-columns.ts";
@@ -26,7 +27,7 @@ const grouped = (layout: RowLayout): Pick<ShopFormat, "createReader" | "convertL
 });
 
 /** The pattern captures the name and the value of each option. */
-const matchOptions = (cell: string, pattern: RegExp) =>
+const matchOptions = (cell: string, pattern: RegExp): Pair[] =>
   Array.from(cell.slice(0, optionCharactersMax).matchAll(pattern), ([, name = "", value = ""]) => ({
     name,
     value,

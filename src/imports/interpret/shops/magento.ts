@@ -4,6 +4,7 @@
  */
 import { finding } from "../../findings/finding.ts";
 import {
+  type CellConverter,
   parseIntegerCell,
   productRowSkipReason,
   requiresShippingFromType,
@@ -11,7 +12,6 @@ import {
   type ShopFormat,
   type ShopItem,
   type ShopReader,
-  type ShopRow,
 } from "./shop-format.ts";
 
 function createReader(): ShopReader {
@@ -51,8 +51,8 @@ function createReader(): ShopReader {
 
 /** Magento does not sell the units that the column `status` marks as out of stock. */
 const zeroIfOutOfStock =
-  (status: string) =>
-  (quantity: string, { cell, warn }: ShopRow): string => {
+  (status: string): CellConverter =>
+  (quantity, { cell, warn }) => {
     if (cell(status) === "" || parseIntegerCell(cell(status)) !== 0 || !/[1-9]/.test(quantity))
       return quantity;
     warn(

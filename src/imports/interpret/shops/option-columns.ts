@@ -58,7 +58,11 @@ export const optionsIn = (
 });
 
 /** The options of a table that no platform exported. `mapped` has the indexes of their columns. */
-export function mappedOptions(mapped: readonly number[], headings: readonly string[], indexOf: ColumnFinder) {
+export function mappedOptions(
+  mapped: readonly number[],
+  headings: readonly string[],
+  indexOf: ColumnFinder,
+): OptionLayout & { readonly typed: readonly string[] } {
   const isMapped = (heading: string): boolean => mapped.includes(indexOf(heading) ?? -1);
   const known = knownColumns.filter(([, value]) => isMapped(value));
   const typed = typedHeadings.filter(isMapped);

@@ -86,7 +86,7 @@ export interface ShopFormat {
   createReader(): ShopReader;
 }
 
-type CellConverter = (cell: string, row: ShopRow) => string;
+export type CellConverter = (cell: string, row: ShopRow) => string;
 
 export const meets = (row: ShopRow, condition: RowCondition | undefined): boolean =>
   condition?.[0].test(row.cell(condition[1])) === true;
@@ -117,12 +117,12 @@ export function parseIntegerCell(cell: string): number {
 
 /** Converts a product's status to a `retired` cell. An unknown status gives a text that the import refuses. */
 export const retiredFromStatus =
-  ({ active, retired }: Readonly<Record<"active" | "retired", readonly (string | number)[]>>) =>
-  (cell: string): string => {
+  (states: Readonly<Record<"active" | "retired", readonly (string | number)[]>>): CellConverter =>
+  (cell) => {
     if (cell === "") return "";
     const state = Number.isNaN(parseIntegerCell(cell)) ? cell.toLowerCase() : parseIntegerCell(cell);
-    if ([...active, "true", "yes", "y"].includes(state)) return "no";
-    return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
+    if ([...states.active, "true", "yes", "y"].includes(state)) return "no";
+    return [...states.retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
   };
 
 /** Converts a product's type to a `requiresShipping` cell. `D` and `P` stand for digital and physical. */

@@ -23,7 +23,10 @@ export function isPickListCurrent(pickList: ListedParts, { lines, parts }: Packi
 }
 
 /** `exceeded` has the location of each part that takes more units than the list has there. */
-export function takeFromPickList(pickList: ListedParts, parts: PickedParts) {
+export function takeFromPickList(
+  pickList: ListedParts,
+  parts: PickedParts,
+): { rest: ListedParts; exceeded: string[] } {
   const rest = pickList.map((part) => ({ ...part }));
   const exceeded = parts.flatMap(({ line, id, quantity, location }) => {
     let missing = quantity;

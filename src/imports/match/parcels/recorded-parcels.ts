@@ -8,11 +8,7 @@ import type { PackingOrder } from "../../../market/changes/packing-order.ts";
 import { currentTracking } from "../../../market/changes/shown-order.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { sum } from "../../../market/money/allocation/line-shares.ts";
-import {
-  eventsOfKind,
-  type LineQuantities,
-  type RecordedEvent,
-} from "../../../market/tables/order-events.ts";
+import { eventsOfKind, type LineQuantities } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { ParcelRow } from "../../interpret/parcels/parcel-row.ts";
@@ -30,13 +26,13 @@ export interface ImportedParcel {
   readonly tableTextsIncludingVoided: ReadonlySet<string>;
 }
 
-export type Parcel = RecordedEvent<"order-fulfilled">;
+export type Parcel = ReturnType<typeof activeFulfillments>[number];
 
 export const locationNames = (parts: readonly { readonly location?: string }[]): ReadonlySet<string> =>
   new Set(parts.map(({ location = defaultLocation }) => foldName(location)));
 
 /** `moved` lists the order's reserved units that the parcel has taken. */
-export const locationsOf = ({ location, parts, moved }: Parcel) =>
+export const locationsOf = ({ location, parts, moved }: Parcel): ReadonlySet<string> =>
   locationNames(location ? [{ location }] : (parts ?? moved));
 
 export const tookUnitsFromAll = (parcel: Parcel, locations: Iterable<string>): boolean =>
@@ -46,7 +42,7 @@ export const tookUnitsFromAll = (parcel: Parcel, locations: Iterable<string>): b
 export const hasUnitsOf = ({ lines }: Parcel, { lineAndQuantity }: ParcelRow): boolean =>
   lines.some(({ line, quantity }) => line === lineAndQuantity?.line && quantity === lineAndQuantity.quantity);
 
-export const locationsNamedBy = ({ state, rows }: ImportedParcel) =>
+export const locationsNamedBy = ({ state, rows }: ImportedParcel): ReadonlySet<string> =>
   locationNames([
     ...rows.filter(({ location }) => location),
     ...rows.flatMap((row) => partsOfRow(state.order, row)),
@@ -72,7 +68,7 @@ export function compareWithRecorded(imported: ImportedParcel): "recorded" | "cha
 }
 
 /** If staff have corrected a parcel's text, the table may list it under either text. */
-export function parcelsNotInTable(state: OrderState, tableTexts: ReadonlySet<string>) {
+export function parcelsNotInTable(state: OrderState, tableTexts: ReadonlySet<string>): Parcel[] {
   const inTable = new Set(parcelsWithTracking(state, tableTexts));
   return activeFulfillments(state).filter((parcel) => !inTable.has(parcel));
 }

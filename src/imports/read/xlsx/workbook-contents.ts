@@ -51,11 +51,11 @@ export function elementValueVisitor(element: string, take: (value: string) => vo
 
 export const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
 
-/**
- * Reads where the parts are to which the part `source` refers. The empty `source` is the archive itself, which refers
- * to its main part. `pathsById` has the worksheets, and `pathsByType` the other parts.
- */
-async function readRelations(read: ReadPart, source: string) {
+/** `pathsById` has the worksheets, and `pathsByType` the other parts. */
+type Relations = Record<"pathsById" | "pathsByType", ReadonlyMap<string | undefined, string>>;
+
+/** Reads the paths to which the part `source` refers. An empty `source` is the archive, which names its main part. */
+async function readRelations(read: ReadPart, source: string): Promise<Relations> {
   const { dir, base } = posix.parse(source);
   const relationsPath = posix.join(dir, "_rels", `${base}.rels`);
   const [pathsById, pathsByType] = [new Map<string | undefined, string>(), new Map<string, string>()];
