@@ -257,6 +257,24 @@ test("a refund that was paid and then corrected downwards is collected, or left 
     }
 });
 
+test("an excess refund that was repaid in cash is handed back after a cancellation", async (t) => {
+  for (const isErased of [false, true]) {
+    const { truth, staff, told, assertEven } = await teapotOrder(t, "right", false);
+    await truth.refund(1_000);
+    truth.refundInDashboard(1_500);
+    await staff.press("mark-refunded", 500);
+    await staff.followAdvice({ pays: "cash" });
+    await truth.refund("cancel");
+    if (isErased) await truth.erase();
+    assert.match(await told(), /^Check at your provider .* come to €0\. .*\[Mark as refunded\]/);
+    await staff.followAdvice({ pays: "cash" });
+    assert.equal(await told(), "You owe the buyer €500, which the provider cannot refund. [Record money]");
+    for (let remedies = 0; remedies < 2; remedies++) await staff.followAdvice({ pays: "cash" });
+    assert.equal(staff.refunded, 6_400);
+    await assertEven();
+  }
+});
+
 test("a marked refund is not asked for again, and a further one names the rest and the total", async (t) => {
   const { truth, staff, told, assertEven } = await teapotOrder(t, "right", false);
   await truth.refund(1_000);

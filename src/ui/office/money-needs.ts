@@ -256,7 +256,7 @@ const staffMayCompare = (purchase: Purchase): boolean =>
 
 /** The row for a purchase whose balance names no debt. */
 function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): Row | undefined {
-  const { need, payout, payments = [], providerBalanceMinor = -1 } = purchase;
+  const { need, payout, payments = [], providerBalanceMinor } = purchase;
   const isOutdated = need && payout?.current === false && comparedReasons.includes(need.reason);
   const isUncheckable = need?.reason === "no-payment" && hasErasedPayment(purchase);
   const isBalanceKnown =
@@ -268,9 +268,9 @@ function doubtRow(purchase: Purchase, money: Money, orders: readonly Order[]): R
       "This changed after the payout program last checked it, so wait for its next check.",
       "check-again",
     ];
-  if ((isOutdated || isUncheckable) && providerBalanceMinor >= 0)
+  if ((isOutdated || isUncheckable) && providerBalanceMinor !== undefined)
     return [
-      `Check at your provider that its payments less its refunds come to ${money(providerBalanceMinor)}.`,
+      `Check at your provider that its payments less its refunds come to ${money(Math.max(0, providerBalanceMinor))}.${providerBalanceMinor < 0 ? " Once that is marked, the office says what else is owed." : ""}`,
       "mark-refunded",
       "check-again",
     ];

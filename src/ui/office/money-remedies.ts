@@ -16,9 +16,17 @@ export type Method = keyof typeof methodLabels;
 export const chargeOf = (order: Order): number =>
   order.exchange?.differenceMinor ?? order.grandTotalMinor ?? order.totalMinor;
 
-/** The remedies that move no money. `lackingMinor` is what the provider holds less than it should. */
+/** The outcome for a provider that holds this much less than it should. Below 0, the shop owes what it cannot refund. */
+const outcomeOf = (shortfallMinor: number): object =>
+  shortfallMinor < 0
+    ? { outcome: "refused", reason: "exceeds-payments", amountMinor: -shortfallMinor }
+    : { outcome: shortfallMinor > 0 ? "shortfall" : "settled", amountMinor: shortfallMinor };
+
+type PlainRequest = Readonly<{ method: string; path: string; body: object; message: string }>;
+
+/** The remedies that move no money. `lackingMinor` is what the provider holds less than staff were told to check. */
 export const plainRemedies = {
-  "check-again": ({ payments = [] }: Purchase, number: number) => ({
+  "check-again": ({ payments = [] }: Purchase, number: number): PlainRequest => ({
     method: "POST",
     path: `orders/${number}/payment`,
     // The market ignores an unchanged payment unless it has a note.
@@ -32,21 +40,24 @@ export const plainRemedies = {
     },
     message: "The payout program will check this again.",
   }),
-  "mark-refunded": ({ version, payout }: Purchase, number: number, lackingMinor = 0) => ({
+  "mark-refunded": (
+    { version, payout, providerBalanceMinor = 0 }: Purchase,
+    number: number,
+    lackingMinor = 0,
+  ): PlainRequest => ({
     method: "POST",
     path: `orders/${number}/purchase/outcome`,
     body: {
       // An outcome's only precondition is the purchase's version, so the order's page must not add its own.
       ifRevision: undefined,
       version,
-      outcome: lackingMinor > 0 ? "shortfall" : "settled",
-      amountMinor: lackingMinor,
+      ...outcomeOf(lackingMinor + Math.min(0, providerBalanceMinor)),
       // A program that has run before may have left a key, which its next transfer must use.
       transferKey: payout?.transferKey,
     },
     message: "The refunds are marked as made.",
   }),
-  "remove-note": (_: Purchase, number: number) => ({
+  "remove-note": (_: Purchase, number: number): PlainRequest => ({
     method: "PATCH",
     path: `orders/${number}`,
     body: { metadata: { payout: null } },
@@ -107,7 +118,12 @@ async function refusalText(
 }
 
 /** Asks the market what a movement would leave. Throws an error to show to the user. */
-export async function previewMovement(tools: Tools, purchase: Purchase, order: Order, movement: Movement) {
+export async function previewMovement(
+  tools: Tools,
+  purchase: Purchase,
+  order: Order,
+  movement: Movement,
+): Promise<Omit<PlainRequest, "method"> & { readonly balance: Order["balance"] }> {
   const [path, body] = [`orders/${order.number}/movements`, { ...movement, version: purchase.version }];
   const { data } = await tools
     .request<Order>("POST", `${path}?dryRun=true`, body)
