@@ -18,6 +18,7 @@ import {
   computeAdjustments,
   listPrice,
   lookUpEnteredLines,
+  type Purchase,
   purchaseRequestBody,
   purchaseTotalMinor,
   type QuotedLine,
@@ -30,6 +31,7 @@ import {
   isSame,
   originsOf,
   previewRefund,
+  type RefundPreview,
   type RefundRequest,
   returnedUnitsOfLine,
   toPricedLines,
@@ -38,6 +40,8 @@ import { recordedTaxes } from "./tax-rates.ts";
 
 type Taxes = readonly TaxChoice[] | undefined;
 type BoughtLine = QuotedLine & { readonly taxes: Taxes };
+type ReturnedLines = readonly (BoughtLine &
+  Readonly<{ amounts: readonly number[]; discountMinor: number }>)[];
 
 /** The order's lines with their products and taxes. */
 export async function readBoughtLines(request: SendRequest, order: Order): Promise<readonly BoughtLine[]> {
@@ -51,7 +55,7 @@ export function returnedAmounts(
   order: Order,
   bought: readonly BoughtLine[],
   units: RefundRequest["lines"] = [],
-) {
+): ReturnedLines {
   const priced = toPricedLines(order);
   const [ofLines, parts, taxes] = [lineAmounts(priced), paymentParts(priced), taxesOf(priced)];
   return units.map(({ line, quantity }) => {
@@ -77,7 +81,6 @@ export function returnedAmounts(
     return { ...whole, quantity, amounts, discountMinor };
   });
 }
-type ReturnedLines = Readonly<ReturnType<typeof returnedAmounts>>;
 
 export const goodsOf = ({ product, id }: QuotedLine): string | number => product ?? id;
 
@@ -89,7 +92,11 @@ export const commonTaxes = (all: readonly Taxes[]): Taxes =>
  * Finds the returned lines that a new line replaces, and the new lines that replace them together with it. Lines of the
  * same product are paired. The remaining new lines replace the remaining returned lines, if any.
  */
-function replacementOf(line: QuotedLine, lines: readonly QuotedLine[], returned: ReturnedLines) {
+function replacementOf(
+  line: QuotedLine,
+  lines: readonly QuotedLine[],
+  returned: ReturnedLines,
+): Readonly<{ group: readonly QuotedLine[]; old: ReturnedLines }> {
   const paired = new Set(returned.map(goodsOf).filter((goods) => lines.map(goodsOf).includes(goods)));
   const keyOf = (each: QuotedLine) => (paired.has(goodsOf(each)) ? goodsOf(each) : undefined);
   const isInGroup = (each: QuotedLine): boolean => keyOf(each) === keyOf(line);
@@ -131,7 +138,7 @@ function carryOver(
   returned: ReturnedLines,
   lines: readonly QuotedLine[],
   keepsDiscount: boolean,
-) {
+): readonly CarriedAmounts[] {
   const given = order.adjustments?.filter(({ kind, of }) => kind === "discount" && of === undefined);
   const [label, ...otherLabels] = new Set(given?.map((discount) => discount.label));
   const discount = { kind: "discount", ...(label && otherLabels.length === 0 && { label }) } as const;
@@ -165,13 +172,21 @@ async function findWaitingListOffer(
   return holds.find((hold) => hold.offer && unitsOf(hold.lines) === unitsOf(lines));
 }
 
+interface ExchangePreview {
+  readonly path: string;
+  readonly body: Readonly<{ differenceMinor: number }>;
+  readonly order: Order;
+  readonly shown: Readonly<{ credit: RefundPreview["shown"]; purchase: Purchase }>;
+  readonly warnings: readonly string[];
+}
+
 /** Reads the order afresh, and returns the request that makes the exchange. `asked` is the return within it. */
 export async function previewExchange(
   office: Pick<Office, "request" | "money" | "caller">,
   number: number,
   asked: RefundRequest,
   values: FormValues,
-) {
+): Promise<ExchangePreview> {
   const { request, caller } = office;
   const { order, body, shown: credit } = await previewRefund(office, number, "return", asked);
   const returned = returnedAmounts(order, await readBoughtLines(request, order), asked.lines);

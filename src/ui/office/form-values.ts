@@ -21,9 +21,12 @@ export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: 
   writeOff ? { restock: false } : {};
 
 /** Describes the money that a request moves outside the provider. `method` may be another choice, which has none. */
-export const movementFromForm = (method: string | undefined, { movementReference }: FormValues) =>
+export const movementFromForm = (
+  method: string | undefined,
+  { movementReference }: FormValues,
+): { readonly movement?: Readonly<{ method: string; reference?: string }> } =>
   method === "cash" || method === "bank" || method === "chargeback"
-    ? { movement: { method, ...(movementReference && { reference: movementReference }) } as const }
+    ? { movement: { method, ...(movementReference && { reference: movementReference }) } }
     : {};
 
 /** The forms for exchanges and for sell orders lack the field `paidBack`. */

@@ -135,7 +135,11 @@ export const findRows = <Row>(request: SendRequest, path: string): Promise<reado
   );
 
 /** Requests all `paths` with `findRows`, and merges the results without duplicates. */
-export function useFoundRows<Row>(paths: readonly string[], keyOf: (row: Row) => number, everyMs?: number) {
+export function useFoundRows<Row>(
+  paths: readonly string[],
+  keyOf: (row: Row) => number,
+  everyMs?: number,
+): LoadState<readonly Row[]> {
   const { request } = useOffice();
   const load = async (): Promise<readonly Row[]> => {
     const rows = (await Promise.all(paths.map((path) => findRows<Row>(request, path)))).flat();

@@ -20,7 +20,9 @@ const dateRangePresets = {
 const firstOfMonth = (day: string): string => `${day.slice(0, -2)}01`;
 
 /** Returns the first and the last day, and the name of their preset if they have one. */
-export function chosenDays(query: URLSearchParams) {
+export function chosenDays(
+  query: URLSearchParams,
+): Readonly<{ from: string; to: string; chosen: string | undefined }> {
   // The URL stores the preset's name instead of its dates, so that a bookmark stays relative to today.
   const preset = query.get("days") ?? "Today";
   const presetDays = dateRangePresets[preset as keyof typeof dateRangePresets] ?? dateRangePresets.Today;

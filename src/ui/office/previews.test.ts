@@ -36,7 +36,7 @@ async function openShop(t: TestContext): Promise<Shop> {
   return shop;
 }
 
-const vat = (rate: number, amountMinor: number, line?: number) => ({
+const vat = (rate: number, amountMinor: number, line?: number): object => ({
   ...{ kind: "tax", label: `VAT ${rate}%`, included: true, amountMinor },
   ...(line !== undefined && { line }),
 });
@@ -55,7 +55,7 @@ async function exchange(
   asked: RefundRequest,
   names: readonly string[],
   typed: FormValues = {},
-) {
+): Promise<Awaited<ReturnType<typeof previewExchange>> | undefined> {
   const items = JSON.stringify(names.map((name) => ({ name, units: 1 })));
   const values = { items, keepsDiscount: "on", ...typed };
   const [bought, lines] = [
@@ -71,7 +71,9 @@ async function exchange(
   return previewExchange(shop, order.number, asked, values);
 }
 
-const oneOf = (...lines: number[]) => ({ lines: lines.map((line) => ({ line, quantity: 1 })) });
+const oneOf = (...lines: number[]): RefundRequest => ({
+  lines: lines.map((line) => ({ line, quantity: 1 })),
+});
 
 test("an exchange computes each tax from a rate that the order shows", async (t) => {
   const shop = await openShop(t);

@@ -60,8 +60,16 @@ export function refundRows(order: Order): readonly RefundRow[] {
 export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
   grandTotalMinor - refundedMinor;
 
+interface RecordedRefund {
+  readonly refundMinor: number;
+  readonly breakdown: RefundRow["breakdown"];
+  readonly paidElsewhere: RefundRow["paidElsewhere"];
+  readonly overpaidMinor: number | undefined;
+  readonly freedMinor: number | undefined;
+}
+
 /** Reads from a reply what its request has recorded. The cancellation of a sale to the shop has no refund of its own. */
-export function recordedRefund(reply: Order) {
+export function recordedRefund(reply: Order): RecordedRefund {
   const rows = refundRows(reply);
   const [own, freed] = rows.slice(rows.at(-1)?.freedBy ? -2 : -1);
   return {
@@ -94,13 +102,30 @@ function otherPartsTaken(before: Order, after: Order, { of, line, lines }: Refun
   });
 }
 
+export interface RefundPreview {
+  readonly path: string;
+  readonly body: RefundRequest;
+  readonly order: Order;
+  readonly balance: Order["balance"];
+  readonly shown: RecordedRefund & {
+    readonly defaultMinor: number;
+    readonly remainingMinor: number;
+    readonly owedMinor: number | undefined;
+    readonly dropsDebt: boolean;
+    readonly misallocated: NonNullable<Order["misallocated"]>;
+    readonly beyond: readonly string[];
+    readonly isReferenceUsed: boolean;
+    readonly units: readonly string[];
+  };
+}
+
 /** Reads the order afresh, and returns the request that records the result. Throws an error to show to the user. */
 export async function previewRefund(
   { request, money }: Pick<Office, "request" | "money">,
   number: number,
   kind: RefundAction,
   asked: RefundRequest,
-) {
+): Promise<RefundPreview> {
   const path = `orders/${number}/${routes[kind]}`;
   const dryRun = (body: object): Promise<Order> =>
     request<Order>("POST", `${path}?dryRun=true`, body).then(

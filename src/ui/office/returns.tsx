@@ -20,7 +20,9 @@ import { useLocationOptions } from "./shipping.tsx";
  * The order's lines with the number of units not yet returned. A partly shipped line is split into shipped and
  * unshipped.
  */
-function returnableLines(order: Order) {
+function returnableLines(
+  order: Order,
+): readonly Readonly<{ line: number; label: string; max: number; state: { fulfilled?: boolean } }>[] {
   return order.lines
     .flatMap(({ name, quantity, fulfilled = 0, unfulfilled = 0 }, line) =>
       fulfilled > 0 && unfulfilled > 0
@@ -65,7 +67,7 @@ export function ReturnFields({ order, amount }: OrderProps & { readonly amount: 
 }
 
 /** An exchange reads the form while the user types, so this leaves out the numbers that the form would not submit. */
-export const returnedLines = (order: Order, values: FormValues) =>
+export const returnedLines = (order: Order, values: FormValues): NonNullable<RefundRequest["lines"]> =>
   returnableLines(order).flatMap(({ line, state, max }, i) => {
     const quantity = Number(values[`line-${i}`]);
     return Number.isInteger(quantity) && quantity > 0 && quantity <= max ? { line, ...state, quantity } : [];

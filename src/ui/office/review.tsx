@@ -10,6 +10,7 @@ import {
   isSame,
   previewRefund,
   type RefundAction,
+  type RefundPreview,
   type RefundRequest,
   recordedRefund,
 } from "./refund-preview.ts";
@@ -40,7 +41,7 @@ export async function prepare<Preview extends { path: string; body: object; show
 }
 
 export function RefundSummary(
-  props: Pick<Awaited<ReturnType<typeof previewRefund>>, "shown"> & { readonly result: string },
+  props: Pick<RefundPreview, "shown"> & { readonly result: string },
 ): JSX.Element {
   const { money } = useOffice();
   const { shown } = props;

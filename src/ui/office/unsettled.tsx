@@ -1,8 +1,9 @@
 /** Shows money that needs staff: as a list of all such purchases, on an order's page, and before an erasure. */
 import type { ComponentChildren, JSX } from "preact";
+import type { LoadState } from "../shared/market-data.ts";
 import { formatDateTime } from "./days.ts";
 import { adviceFor } from "./money-needs.ts";
-import { type Api, type Order, useApiList, useOffice, withQuery } from "./office.ts";
+import { type Api, type Order, type PagedRows, useApiList, useOffice, withQuery } from "./office.ts";
 import { customerLink, DataTable, Heading, orderLink, Pager, WhenLoaded } from "./pieces.tsx";
 import { RemedyButtons } from "./remedy-buttons.tsx";
 
@@ -14,7 +15,10 @@ const refreshMs = 30_000;
 const orderLinks = (numbers: readonly number[]): ComponentChildren =>
   numbers.map((number, i) => [i > 0 && ", ", orderLink(number)]);
 
-const usePurchasesInNeed = (filter: Parameters<typeof withQuery>[1], everyMs?: number) =>
+const usePurchasesInNeed = (
+  filter: Parameters<typeof withQuery>[1],
+  everyMs?: number,
+): LoadState<PagedRows<Purchase>> =>
   useApiList<Purchase>(
     (next) =>
       withQuery("purchases", {
