@@ -174,7 +174,14 @@ async function findWaitingListOffer(
 
 interface ExchangePreview {
   readonly path: string;
-  readonly body: Readonly<{ differenceMinor: number }>;
+  readonly body: ReturnType<typeof purchaseRequestBody> &
+    ReturnType<typeof paymentFromForm> &
+    Readonly<{
+      return: RefundRequest["lines"];
+      offer: Api["Hold"]["id"] | undefined;
+      from: readonly string[] | undefined;
+      differenceMinor: number;
+    }>;
   readonly order: Order;
   readonly shown: Readonly<{ credit: RefundPreview["shown"]; purchase: Purchase }>;
   readonly warnings: readonly string[];

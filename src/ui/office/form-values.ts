@@ -1,5 +1,6 @@
 /** Reads what was typed into a form. */
 import { parseMinorUnits } from "../shared/format.ts";
+import type { Api } from "../shared/market-data.ts";
 
 /** A form's trimmed values, keyed by field name. A checkbox's value is `on` if checked, and empty otherwise. */
 export type FormValues = Readonly<Record<string, string>>;
@@ -24,7 +25,7 @@ export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: 
 export const movementFromForm = (
   method: string | undefined,
   { movementReference }: FormValues,
-): { readonly movement?: Readonly<{ method: string; reference?: string }> } =>
+): { readonly movement?: NonNullable<Api["NewReturn"]["movement"]> } =>
   method === "cash" || method === "bank" || method === "chargeback"
     ? { movement: { method, ...(movementReference && { reference: movementReference }) } }
     : {};
