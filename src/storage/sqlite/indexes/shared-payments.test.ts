@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
+import Database from "better-sqlite3";
 import { goods, idempotencyKeyId, named, order, Shop } from "../../../app/fixture.test-support.ts";
 import type { Command } from "../../../app/schema.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { logIndex, type OrderNumber, orderNumber, term } from "../../../lib/units.ts";
 import { safeDefaultsSince } from "../../../market/versions.ts";
 import { Scratch } from "../scratch.test-support.ts";
+import { sharedPaymentFinder } from "./shared-payments.ts";
 
 const scratch = new Scratch();
 beforeEach(() => scratch.begin());
@@ -36,7 +38,6 @@ test("the store finds each purchase that shares a payment, and no untouched one 
     } else if (action === 0) {
       run({
         kind: "forget-customer",
-
         customer: `buyer ${old}`,
         orders: [old],
         changes: [],
@@ -69,4 +70,24 @@ test("the store finds each purchase that shares a payment, and no untouched one 
       [],
     );
   }
+});
+
+test("a scan looks for corrected payments before and after the orders, however many those are", () => {
+  let searches = 0;
+  const verbose = (sql: unknown): void => {
+    if (`${sql}`.includes("FROM payment_events")) searches++;
+  };
+  const database = new Database(":memory:", { verbose }).exec(`
+    CREATE TABLE payment_events (number, position, digest);
+    CREATE TABLE orders AS WITH RECURSIVE counted (number) AS (
+      SELECT 0 UNION SELECT number + 1 FROM counted WHERE number < 3000
+    ) SELECT number, 'pi_' || number AS reference FROM counted`);
+  const finder = sharedPaymentFinder(
+    database,
+    () => undefined,
+    () => [],
+  );
+  while (!finder.scanStep());
+  database.close();
+  assert.equal(searches, 2);
 });

@@ -35,7 +35,7 @@ export function sharedPaymentFinder(
   const [seen, digestBytes] = [new KeyBloomFilter(), Buffer.alloc(8)];
   /** The first orders of the purchases that were found, ascending. */
   const found: number[] = [];
-  let [lastEvent, lastOrder] = [[-1, -1], -1];
+  let [lastEvent, lastOrder, hasMoreOrders] = [[-1, -1], -1, false];
 
   const placeOf = (number: number): number =>
     firstIndexWhere(0, found.length, (i) => (found[i] ?? 0) >= number);
@@ -79,7 +79,9 @@ export function sharedPaymentFinder(
   return {
     /** Scans some more references, and returns true if none is left. Erased ones come first: only text finds a placed order. */
     scanStep(): boolean {
-      const events = nextEvents.all(...lastEvent);
+      // Finding new events reads all of them, so it is not repeated between the steps through the orders.
+      const skipsEvents = hasMoreOrders;
+      const events = skipsEvents ? [] : nextEvents.all(...lastEvent);
       for (const [position, number, digest] of events) {
         examine(number, digest);
         lastEvent = [position, number];
@@ -90,7 +92,8 @@ export function sharedPaymentFinder(
         if (reference !== null) examine(number, referenceDigest(reference));
         lastOrder = number;
       }
-      return orders.length < ordersPerStep;
+      hasMoreOrders = orders.length === ordersPerStep;
+      return !hasMoreOrders && !skipsEvents;
     },
     has,
     *between(after: number, before: number): Iterable<number> {
