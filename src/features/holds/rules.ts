@@ -103,7 +103,7 @@ export function confirmHold(
   const { market } = transaction;
   const hold = findActiveHold(market, request.hold);
   if ("reason" in hold) return hold;
-  const { reference = hold.reference } = request;
+  const { reference } = request;
   const cause = paymentRefusalCause(hold, reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
   // Only the shop names payments, and the hold's own reference may be a basket's id.

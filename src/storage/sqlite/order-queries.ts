@@ -76,7 +76,7 @@ export function prepareOrderQueries(
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const withReversal = refundFinder(database, "negative");
-  const { ofLaterReference, withMoneyChange, withReference } = paymentFinder(database);
+  const { ofLaterReference, withMoneyChange } = paymentFinder(database);
   const finder = orderFinder(database);
   const { ofSearch, ofUsedItem } = searchFinder(database);
   const ofFulfillment = fulfillmentFinder(database);
@@ -113,7 +113,6 @@ export function prepareOrderQueries(
     owed,
     unsettled,
     orShared,
-    isPayment,
     asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): DescendingList[] => {
@@ -126,7 +125,6 @@ export function prepareOrderQueries(
       if (search !== undefined) found.push((before) => ofSearch(search, after, before));
       if (uses !== undefined) found.push((before) => ofUsedItem(uses, after, before));
       if (owed) found.push((before) => withReversal(after, before));
-      if (isPayment) found.push((before) => withReference(after, before));
       if (unsettled)
         found.push((before) =>
           uniteDescending(withMoneyChange(after, before), orShared ? shared.between(after, before) : []),

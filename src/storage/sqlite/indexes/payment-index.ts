@@ -50,13 +50,7 @@ export function paymentFinder(database: Database.Database) {
     numbersIn("payment_events", "position NOT IN (SELECT position FROM erasures)"),
     refundFinder(database, "all"),
   ];
-  const referenced = [
-    numbersIn("orders", "reference IS NOT NULL"),
-    numbersIn("payment_events", "digest IS NOT NULL"),
-  ];
   return {
-    withReference: (after: number, before: number): Iterable<number> =>
-      uniteDescending(...referenced.map((find) => find(after, before))),
     ofLaterReference: (reference: string, after: number, before: number): Iterable<number> =>
       withDigest(after, before, referenceDigest(reference)),
     withMoneyChange: (after: number, before: number): Iterable<number> =>

@@ -1,6 +1,6 @@
 /**
- * `?dryRun=true` on the requests that refund or record money. The front-end decides the command itself, so a dry run writes nothing to
- * the log.
+ * `?dryRun=true` on the requests that refund or record money. The front-end decides the command itself, so a dry run
+ * writes nothing to the log.
  */
 import { type DryRunKind, decideOnCopy, type OrderCopy } from "../../../../app/decide-on-copy.ts";
 import { requiredRules } from "../../../../app/schema.ts";
