@@ -161,6 +161,14 @@ test("a debt that comes from a payment without its amount, or from a wrong mark,
   assert.equal(await told(), "");
 });
 
+test("staff who correct an entry that the cash book lacks are sent to the cash book", async (t) => {
+  const { staff } = await teapotOrder(t, "right");
+  await assert.rejects(
+    staff.recordMoney({ amountMinor: 6_400, method: "cash", formerMethod: "bank" }),
+    /At most €0 can be corrected\. Check the entry's direction, amount and method/,
+  );
+});
+
 test("money is not recorded twice from an old page", async (t) => {
   const { staff } = await teapotOrder(t, "unpaid");
   const [old, deposit] = [await staff.page(), { amountMinor: 1_000, method: "cash" } as const];

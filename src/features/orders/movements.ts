@@ -3,7 +3,7 @@
  * should hold the charge less all movements, and a payout program refunds the excess. So a movement is refused if it
  * would make that program pay, or pay out what the program may pay too.
  */
-import { list, type RecordOf, varint } from "../../lib/codec.ts";
+import { list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import { moneyMoved, payoutPrompted } from "../../market/changes/event-changes.ts";
 import { command, excludeFromRetryHash } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -45,6 +45,8 @@ const movementBody = {
   ...movementFields,
   sharers: foundOrders(sharersMax),
   blockedPayments: excludeFromRetryHash(list(varint())),
+  /** What the cash book has of the entries that this corrects. The front-end reads it, because only the journal has methods. */
+  bookedMinor: excludeFromRetryHash(optional(64, varint())),
   ...ifRevisionField,
 };
 type MovementRequest = RecordOf<typeof movementBody>;
@@ -126,7 +128,8 @@ const moveMoney = command({
     if (!isCarried) {
       const tooMany = checkEventLimit(found.named, "money-moved");
       if (tooMany !== undefined) return tooMany;
-      const { obstacle, availableMinor } = limitOf({ ...found, blockedPayments }, request);
+      const { obstacle, availableMinor: limitMinor } = limitOf({ ...found, blockedPayments }, request);
+      const availableMinor = Math.min(limitMinor, request.bookedMinor ?? limitMinor);
       if (Math.abs(amountMinor) > availableMinor)
         return { reason: "movement-refused", obstacle, availableMinor } as const;
     }

@@ -93,14 +93,14 @@ async function otherDebts({ request, money }: Tools, { number, customer }: Order
 async function refusalText(
   tools: Tools,
   order: Order,
-  { amountMinor, method }: Movement,
+  { amountMinor, method, correction, formerMethod }: Movement,
   { obstacle, availableMinor = 0 }: { readonly obstacle?: string; readonly availableMinor?: number },
 ): Promise<string> {
   const available = tools.money(availableMinor);
   if (obstacle === "unknown-balance")
     return "It is not known who owes what. First resolve what the order's page says, or state under “Edit payment” how it was paid. If that cannot be found out, settle by hand, and then record the money.";
   if (obstacle === "exceeds-movements")
-    return `At most ${available} can be entered here. A refund or a payment that was entered in its own dialog is taken back there, with “Correct” or “Edit payment”.`;
+    return `At most ${available} can be ${correction || formerMethod ? "corrected. Check the entry's direction, amount and method in the cash book" : "entered here"}. A refund or a payment that was entered in its own dialog is taken back there, with “Correct” or “Edit payment”.`;
   if (amountMinor > 0) {
     const here =
       availableMinor > 0

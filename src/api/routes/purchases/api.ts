@@ -19,6 +19,7 @@ import { orderPathParameter } from "../orders/fields/schemas.ts";
 import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
 import { orderChangeCounter, orderRouteOptions } from "../orders/refunds/amendments-api.ts";
 import { dryRunQuery, submitOrDryRun } from "../orders/refunds/dry-run.ts";
+import { readBookedAmount } from "../reports/read-cash-book.ts";
 import { listPurchases, purchaseFilters } from "./list-purchases.ts";
 import {
   movementBody,
@@ -57,7 +58,7 @@ const movementAdvice = {
   "provider-refunds":
     'The payment provider is to refund the rest, and may have done so. To pay a refund yourself, correct it with "paidElsewhere": true before the provider makes it.',
   "exceeds-movements":
-    "A correction takes back only movements that were recorded by themselves, and must leave the provider nothing more to refund. No movement exceeds what the orders cost. Check the amount in the cash book.",
+    "A correction takes back only movements that were recorded by themselves, and must leave the provider nothing more to refund. No correction exceeds what the cash book has in that direction under the corrected method, and no movement what the orders cost. Check the cash book.",
   "unknown-balance":
     "Bazaar cannot tell who owes whom. Record how each order was paid, or let your payout program compare the purchase.",
 };
@@ -123,6 +124,8 @@ export const api = featureApi({
       handle: (call) =>
         withPurchase(call, async (found, reads) => {
           const { note: _, movement: __, version, correction, ...fields } = call.body;
+          const method = correction ? call.body.movement?.method : fields.formerMethod;
+          const sign = Math.sign(correction ? -fields.amountMinor : fields.amountMinor);
           submitOrDryRun(call, {
             kind: "move-money",
             order: call.parameter,
@@ -132,6 +135,7 @@ export const api = featureApi({
             ...fields,
             ...(version !== undefined && { purchaseVersion: version }),
             ...(correction && { correction }),
+            ...(method && { bookedMinor: await readBookedAmount(reads, found.states, method, sign) }),
           });
         }),
     }),

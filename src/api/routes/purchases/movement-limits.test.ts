@@ -183,3 +183,40 @@ test("a movement never makes the program pay, or pays what it may pay, and every
     ...["movement in", "movement out", "provider-refunds", "unknown-balance"],
   ]);
 });
+
+test("a correction needs an entry of its method and direction, and uses that entry up", async (t) => {
+  const shop = await shopFor(t);
+  await shop.add("Vase", { quantity: 5_000, priceMinor });
+  const method = fc.constantFrom("cash" as const, "bank" as const);
+  const kind = fc.constantFrom("in", "refund", "take back", "rebook in", "rebook out");
+  const steps = fc.array(fc.tuple(kind, method, fc.constantFrom(5, 10)), { minLength: 10, maxLength: 10 });
+  const property = fc.asyncProperty(steps, async (drawn) => {
+    const { number } = await shop.ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
+    const [cameIn, wentOut] = [
+      { cash: 0, bank: 0 },
+      { cash: 0, bank: 0 },
+    ];
+    const request = `POST /orders/${number}/movements`;
+    for (const [kind, method, minor] of drawn) {
+      const booked = kind === "refund" || kind === "rebook out" ? wentOut : cameIn;
+      const other = method === "cash" ? "bank" : "cash";
+      if (kind === "in" || kind === "refund") {
+        const refund = { refundMinor: minor, paidElsewhere: true, movement: { method } };
+        if (kind === "in") await shop.ok(request, { amountMinor: minor, method });
+        else await shop.ok(`POST /orders/${number}/refunds`, refund);
+        booked[method] += minor;
+        continue;
+      }
+      const { error } = await shop.send(request, {
+        amountMinor: kind === "rebook in" ? minor : -minor,
+        ...(kind === "take back" ? { method, correction: true } : { method: other, formerMethod: method }),
+      });
+      assert.equal(error?.availableMinor, booked[method] < minor ? booked[method] : undefined);
+      if (booked[method] < minor) continue;
+      assert.equal(error, undefined);
+      booked[method] -= minor;
+      if (kind !== "take back") booked[other] += minor;
+    }
+  });
+  await fc.assert(property, { numRuns: byDepth(15, 50, 500) });
+});

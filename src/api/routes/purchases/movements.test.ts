@@ -60,7 +60,7 @@ test("a deposit shows as paid elsewhere until it is handed back", async (t) => {
   const order = await move(2_000, { method: "bank", reference: "RF-1" });
   assert.partialDeepStrictEqual(order, { paid: "elsewhere", paidMinor: 3_000 });
   assert.deepEqual((await purchase()).payments, [
-    { order: 0, paid: "elsewhere", amountMinor: 3_000, unpaidMinor: 7_000 },
+    { order: 0, paid: "elsewhere", amountMinor: 3_000, movedMinor: 3_000, unpaidMinor: 7_000 },
   ]);
 
   await ok("POST /orders/0/cancel");
@@ -225,6 +225,11 @@ test("a retry records no second movement, and another method under its key is re
     await refused("idempotency-key-reused", `POST /orders/0/${path}`, { ...body, ...other }, key);
   }
   assert.deepEqual(await cashBook(), ["payment 3000 cash", "refund -100 cash"]);
+  // The first request uses up the entry that it corrects.
+  const rebooking = { amountMinor: 3_000, method: "bank", formerMethod: "cash" };
+  const rebook = () =>
+    ok("POST /orders/0/movements", rebooking, { "idempotency-key": "the-key-of-a-correction" });
+  assert.deepEqual(await rebook(), await rebook());
 });
 
 test("the feed shows a movement and wakes payout programs, and an erasure removes only its reference", async (t) => {

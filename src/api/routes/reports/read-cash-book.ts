@@ -19,6 +19,7 @@ import { markOf } from "../../../market/money/order-amounts.ts";
 import { collectPurchase } from "../../../market/money/purchase.ts";
 import { type bookedMethods, eventsOfKind } from "../../../market/tables/order-events.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
 import { TurnWorkBudget } from "../../../market/values/work.ts";
 import { type Period, type TableReads, workToShow } from "../../http/exports/table-reads.ts";
 import { type Attribution, attributionOf } from "../../http/pages/render-change-page.ts";
@@ -107,6 +108,35 @@ async function readRows(
   const { method = "unspecified", reference = refundReference(texts) } = describedMovement(actor) ?? {};
   const booked: CashBookRow = { ...common, kind, amountMinor, method, reference, ...attribution };
   return formerMethod ? [{ ...booked, amountMinor: -amountMinor, method: formerMethod }, booked] : [booked];
+}
+
+/** Yields the rows of one order. */
+async function* readRowsOfOrder(reads: TableReads, state: OrderState): AsyncGenerator<CashBookRow, void> {
+  const order = state.order.number;
+  for (let after: number | undefined = 0; after !== undefined; ) {
+    const { rows, next } = await reads.readSelectedChanges({ order }, after, requestLimits.pageMax);
+    for (const candidate of rows.filter(({ position }) => position <= reads.position).flatMap(candidatesIn))
+      if (candidate.order === order) yield* await readRows(reads, candidate, state);
+    after = next;
+  }
+}
+
+/** Adds up what came in (`sign` 1) or went out (-1) for these orders by one method, less what movements have corrected. */
+export async function readBookedAmount(
+  reads: TableReads,
+  states: readonly OrderState[],
+  method: CashBookRow["method"],
+  sign: number,
+): Promise<number> {
+  let bookedMinor = 0;
+  for (const state of states)
+    for await (const { position, amountMinor = 0, method: booked } of readRowsOfOrder(reads, state)) {
+      const moved = eventsOfKind(state, "money-moved").find((event) => event.position === position);
+      const isReversal = moved?.correction ?? moved?.formerMethod === booked;
+      if (booked === method && Math.sign(amountMinor) === (isReversal ? -sign : sign))
+        bookedMinor += sign * amountMinor;
+    }
+  return Math.max(0, bookedMinor);
 }
 
 /**
