@@ -186,11 +186,12 @@ export function PaymentDialog({
       },
     };
   };
-  // Further cash for an order that has some is a movement.
+  const hasOnlyMovements = payment.movedMinor !== undefined && statedElsewhere(payment) === 0;
+  // Further cash for an order that has some is a movement, and “not yet” would take no movement back.
   const ways: readonly Way[] = [
     "provider",
     ...(payment.paid === "elsewhere" ? [] : (["cash", "bank"] as const)),
-    ...(chargedMinor < 0 ? [] : (["unpaid"] as const)),
+    ...(chargedMinor < 0 || hasOnlyMovements ? [] : (["unpaid"] as const)),
   ];
   const title =
     chargedMinor < 0
@@ -199,6 +200,12 @@ export function PaymentDialog({
   // The provider pays a negative difference by refunding an earlier payment, so that has no id of its own.
   return (
     <DialogButton label={label} title={title} submit="Save" review={review}>
+      {!!purchase.movedMinor && (
+        <p>
+          What was entered under “Record money” stays, {money(purchase.movedMinor)} in all. If that was a
+          mistake, take it back there.
+        </p>
+      )}
       <PaidFields
         value={ways.find((way) => way === payment.paid)}
         reference={payment.paid === "provider" ? payment.reference : ""}

@@ -74,6 +74,8 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await save("Record money", "The buyer owes €40.00.");
     await open(order, "Edit payment", { Paid: "provider", "Payment's id": "pi_1" });
     assert.equal(await dialog.getByLabel("Amount").inputValue(), "40.00");
+    assert.equal(await dialog.getByRole("option", { name: "not yet" }).count(), 0);
+    await dialog.getByText("“Record money” stays, €60.00 in all.").waitFor();
     await save("Save", "Nothing is owed.");
     await page.getByRole("row", { name: /^Money came in €60\.00, in cash/ }).waitFor();
     await page.getByRole("row", { name: /^Payment recorded €40\.00 in all/ }).waitFor();
