@@ -156,7 +156,7 @@ test("a music shop sells a limited edition through the back office, from adding 
       await show("Orders");
       await enter("Create order", { Items: "Bundle L", Customer: "ann" });
       await dialog.getByLabel("Tax on Bundle L").selectOption("No tax");
-      await dialog.getByLabel("Paid").selectOption("elsewhere");
+      await dialog.getByLabel("Paid").selectOption("bank");
       await click("Review");
       await click("Create order", dialog);
       await sees('can have 0 more of "LP"');
@@ -172,7 +172,7 @@ test("a music shop sells a limited edition through the back office, from adding 
     });
     await dialog.getByLabel("Tax on Book").selectOption("VAT 7%, included");
     await dialog.getByLabel("Tax on Shirt M").selectOption("VAT 19%, included");
-    await dialog.getByLabel("Paid").selectOption("elsewhere");
+    await dialog.getByLabel("Paid").selectOption("bank");
     await click("Review");
     await save("Create order");
     await row(/^Shirt M.*VAT 19%, included €3\.58/);
@@ -244,7 +244,7 @@ test("a music shop sells a limited edition through the back office, from adding 
     await enter("Return units", { Book: "1" });
     await click("Review");
     await save("Return them");
-    await sees("You owe the buyer €13.41, which");
+    await sees(/^You owe the buyer €13\.41\.$/);
   });
 
   await t.test(
