@@ -71,7 +71,7 @@ interface Entry {
   readonly insteadMinor?: number;
 }
 
-/** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
+/** The order's charge and refunds, as if each had been recorded rightly at once: a correction joins what it corrects. */
 function entriesOf(state: OrderState): readonly Entry[] {
   const refunds = new Map<number, Entry>();
   for (const step of refundSteps(state)) {
@@ -85,13 +85,28 @@ function entriesOf(state: OrderState): readonly Entry[] {
     debtMinor: uncollectedAmount(state) - payableDifference(state),
     receivedMinor: receivedByProvider(state),
   };
-  const movements = movementsOf(state).map(({ position, amountMinor, insteadMinor = 0 }) => ({
-    position,
-    debtMinor: -amountMinor,
-    receivedMinor: 0,
-    insteadMinor,
-  }));
-  return [charge, ...new Set(refunds.values()), ...movements];
+  return [charge, ...new Set(refunds.values())];
+}
+
+/**
+ * A stated payment counts from the time of its order. So money that was taken back before the statement must never have
+ * come in, or the provider would seem to have refunded it. Such a correction joins the newest payments before it.
+ */
+function movementEntries(states: States): readonly Entry[] {
+  const statements = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
+  const entries: Entry[] = [];
+  for (const movement of states.flatMap(movementsOf).sort((a, b) => a.position - b.position)) {
+    const { position, amountMinor, insteadMinor = 0, correction } = movement;
+    const entry = { position, debtMinor: -amountMinor, receivedMinor: 0, insteadMinor };
+    if (correction && statements.some((statement) => statement.position > position))
+      for (const earlier of entries.toReversed()) {
+        const takenMinor = Math.max(0, Math.min(entry.debtMinor, -earlier.debtMinor));
+        earlier.debtMinor += takenMinor;
+        entry.debtMinor -= takenMinor;
+      }
+    entries.push(entry);
+  }
+  return entries;
 }
 
 /** The part of a debt that the provider refunds: what the shop owes, as far as the provider holds money. */
@@ -106,7 +121,8 @@ export function replayEntries(
   states: States,
 ): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
   let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
-  for (const entry of states.flatMap(entriesOf).sort((a, b) => a.position - b.position)) {
+  const entries = [...states.flatMap(entriesOf), ...movementEntries(states)];
+  for (const entry of entries.sort((a, b) => a.position - b.position)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
     const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);
