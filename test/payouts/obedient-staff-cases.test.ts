@@ -161,6 +161,14 @@ test("a debt that comes from a payment without its amount, or from a wrong mark,
   assert.equal(await told(), "");
 });
 
+test("staff who correct an entry that the cash book lacks are sent to the cash book", async (t) => {
+  const { staff } = await teapotOrder(t, "right");
+  await assert.rejects(
+    staff.recordMoney({ amountMinor: 6_400, method: "cash", formerMethod: "bank" }),
+    /At most €0 can be corrected\. Check the entry's direction, amount and method/,
+  );
+});
+
 test("money is not recorded twice from an old page", async (t) => {
   const { staff } = await teapotOrder(t, "unpaid");
   const [old, deposit] = [await staff.page(), { amountMinor: 1_000, method: "cash" } as const];
@@ -255,6 +263,24 @@ test("a refund that was paid and then corrected downwards is collected, or left 
       await assertEven();
       assert.ok(staff.done.has(pays === "cash" ? "money in" : "record-refund"));
     }
+});
+
+test("an excess refund that was repaid in cash is handed back after a cancellation", async (t) => {
+  for (const isErased of [false, true]) {
+    const { truth, staff, told, assertEven } = await teapotOrder(t, "right", false);
+    await truth.refund(1_000);
+    truth.refundInDashboard(1_500);
+    await staff.press("mark-refunded", 500);
+    await staff.followAdvice({ pays: "cash" });
+    await truth.refund("cancel");
+    if (isErased) await truth.erase();
+    assert.match(await told(), /^Check at your provider .* come to €0\. .*\[Mark as refunded\]/);
+    await staff.followAdvice({ pays: "cash" });
+    assert.equal(await told(), "You owe the buyer €500, which the provider cannot refund. [Record money]");
+    for (let remedies = 0; remedies < 2; remedies++) await staff.followAdvice({ pays: "cash" });
+    assert.equal(staff.refunded, 6_400);
+    await assertEven();
+  }
 });
 
 test("a marked refund is not asked for again, and a further one names the rest and the total", async (t) => {

@@ -1,5 +1,6 @@
 /** Reads what was typed into a form. */
 import { parseMinorUnits } from "../shared/format.ts";
+import type { Api } from "../shared/market-data.ts";
 
 /** A form's trimmed values, keyed by field name. A checkbox's value is `on` if checked, and empty otherwise. */
 export type FormValues = Readonly<Record<string, string>>;
@@ -21,9 +22,12 @@ export const restockFromForm = ({ writeOff }: FormValues): { readonly restock?: 
   writeOff ? { restock: false } : {};
 
 /** Describes the money that a request moves outside the provider. `method` may be another choice, which has none. */
-export const movementFromForm = (method: string | undefined, { movementReference }: FormValues) =>
+export const movementFromForm = (
+  method: string | undefined,
+  { movementReference }: FormValues,
+): { readonly movement?: NonNullable<Api["NewReturn"]["movement"]> } =>
   method === "cash" || method === "bank" || method === "chargeback"
-    ? { movement: { method, ...(movementReference && { reference: movementReference }) } as const }
+    ? { movement: { method, ...(movementReference && { reference: movementReference }) } }
     : {};
 
 /** The forms for exchanges and for sell orders lack the field `paidBack`. */
