@@ -80,7 +80,8 @@ export function newItemTerms(row: ItemFileRow): ItemTerms | Finding {
 export function saleDatesProblem(row: ItemFileRow, current: ItemTerms | undefined): Finding | undefined {
   const { exported, terms = {} } = row;
   const columns = ["availableFrom", "availableUntil"] as const;
-  const times = columns.map((column) => parseIsoTime(terms[column] ?? ""));
+  const kept = exported ? undefined : current;
+  const times = columns.map((column) => (terms[column] ? parseIsoTime(terms[column]) : kept?.[column]));
   const [availableFrom = null, availableUntil = null] = times;
   const problem = salePeriodProblem({ availableFrom, availableUntil });
   if (problem === undefined) return undefined;

@@ -25,3 +25,12 @@ test("an item whose period was reversed under 1.0 can still be edited otherwise"
   await upgrade();
   assert.equal((await ok("PATCH /stocks/Coat", { maxPerOrder: 2 })).maxPerOrder, 2);
 });
+
+test("an import that has only one date cannot reverse a period either", async (t) => {
+  const { world, add } = await shopFor(t);
+  await add("Coat", { quantity: 1, availableFrom: april });
+  const importEnd = (end: string) =>
+    world.get("/stocks/import", { method: "POST", body: `name,available until\nCoat,${end}` });
+  assert.equal((await importEnd(march)).status, 422);
+  assert.equal((await importEnd("2030-05-01T00:00:00Z")).status, 200);
+});
