@@ -116,13 +116,12 @@ async function beginPurchase(shop: Shop, buyer: number, upTo: (most: number) => 
         paidElsewhere: true,
         movement: { method: "bank", reference: plant() },
       }),
-    () =>
-      onOrder("POST /movements", {
-        amountMinor: 1,
-        method: "bank",
-        formerMethod: "cash",
-        reference: plant(),
-      }),
+    async () => {
+      const path = `POST /orders/${anOrder()}`;
+      await send(`${path}/refunds`, { refundMinor: 1, paidElsewhere: true });
+      const rebooking = { amountMinor: -1, method: "bank", formerMethod: "unspecified" };
+      await send(`${path}/movements`, { ...rebooking, reference: plant(), ...some("note") });
+    },
   ];
   return {
     owns: (text: string): boolean => text.startsWith(prefix),
