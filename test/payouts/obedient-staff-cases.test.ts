@@ -169,6 +169,38 @@ test("staff who correct an entry that the cash book lacks are sent to the cash b
   );
 });
 
+test("a card payment in place of cash that was taken back leaves nothing to refund", async (t) => {
+  // Positive amounts come in as cash, negative ones are taken back, and a text is the card's total so far.
+  for (const steps of [
+    [6_400, -6_400, "6400"],
+    [6_400, -1_000, "1000"],
+    ["1000", 5_400, -5_400, "6400"],
+    [6_400, -6_400, "1000", 5_400, -5_400, "6400"],
+  ]) {
+    const { shop, truth, staff, told } = await teapotOrder(t, "unpaid", false);
+    for (const step of steps) {
+      const amountMinor = Number(step);
+      const card = { paid: "provider", reference: "pi_1", amountMinor };
+      if (typeof step === "string") await shop.ok(`POST /orders/${truth.number}/payment`, card);
+      else await staff.recordMoney({ amountMinor, method: "cash", ...(step < 0 && { correction: true }) });
+    }
+    assert.deepEqual(
+      [(await staff.purchase()).balance, await told()],
+      [{ owedBy: "nobody" }, ""],
+      `${steps}`,
+    );
+  }
+});
+
+test("a buyer who pays a lowered order in full is recorded under “Edit payment”", async (t) => {
+  const { truth, staff } = await teapotOrder(t, "unpaid");
+  await truth.refund(1_000);
+  await assert.rejects(
+    staff.recordMoney({ amountMinor: 6_400, method: "bank" }),
+    /under “Edit payment” instead/,
+  );
+});
+
 test("money is not recorded twice from an old page", async (t) => {
   const { staff } = await teapotOrder(t, "unpaid");
   const [old, deposit] = [await staff.page(), { amountMinor: 1_000, method: "cash" } as const];
@@ -368,6 +400,9 @@ test("the instruction to pay names the order", async (t) => {
   await truth.refund(2_000);
   const message = await staff.recordMoney({ amountMinor: -2_000, method: "cash" });
   assert.match(message, new RegExp(`Now pay €2000 for order #${truth.number} `));
+  await truth.exchange("cup", "right");
+  const afterExchange = await staff.recordMoney({ amountMinor: -2_600, method: "cash" });
+  assert.match(afterExchange, new RegExp(`for order #${truth.orders.join(", #")} `));
 });
 
 test("staff are not told to refund what is missing of nothing", () => {

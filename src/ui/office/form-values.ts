@@ -58,5 +58,6 @@ export function parseAmountField(what: string, text: string, decimals: number): 
     throw new Error(
       `The ${what} is not a valid amount. Write it as a number, such as ${(12).toFixed(decimals)}.`,
     );
+  if (!Number.isSafeInteger(minor)) throw new Error(`The ${what} is too large.`);
   return minor;
 }

@@ -13,6 +13,10 @@ export const methodLabels = {
 } as const;
 export type Method = keyof typeof methodLabels;
 
+/** Follows the right method in the text of a correction. */
+export const insteadOfText = (formerMethod: string | undefined): string =>
+  formerMethod ? ` instead of ${methodLabels[formerMethod as Method] ?? "without a method"}` : "";
+
 export const chargeOf = (order: Order): number =>
   order.exchange?.differenceMinor ?? order.grandTotalMinor ?? order.totalMinor;
 
@@ -107,7 +111,7 @@ async function refusalText(
         ? `The buyer owes only ${available} here. Enter ${available} here, and`
         : "The buyer owes nothing here. Enter";
     const others = await otherDebts(tools, order);
-    return `${here} the ${availableMinor > 0 ? "rest" : "money"} on the buyer's other open orders${others ? `: ${others}.` : ". None is known, so check the amount, and whose order it pays."}`;
+    return `${here} the ${availableMinor > 0 ? "rest" : "money"} on the buyer's other open orders${others ? `: ${others}.` : ". None is known, so check the amount, and whose order it pays."}${order.refundedMinor ? " If they have paid the total from before its refunds, say so under “Edit payment” instead." : ""}`;
   }
   const rest = `under “Refund”, as paid back ${methodLabels[method]}`;
   if (availableMinor > 0)
@@ -115,6 +119,23 @@ async function refusalText(
   return obstacle === "provider-refunds"
     ? `What is open is left to your provider. To pay a refund that it has not made, press “Correct” beside that refund, and choose how it is paid back. Record any further refund ${rest}.`
     : `You owe the buyer nothing. Record a new refund ${rest}.`;
+}
+
+/** Throws unless the cash book has this amount under that method. The dry run of a change of method finds that out. */
+export async function checkFormerMethod(
+  { request, money }: Tools,
+  { number }: Order,
+  amountMinor: number,
+  formerMethod: string | undefined,
+): Promise<void> {
+  if (amountMinor === 0 || !formerMethod) return;
+  const body = { amountMinor, formerMethod, method: formerMethod === "cash" ? "bank" : "cash" };
+  await request("POST", `orders/${number}/movements?dryRun=true`, body).catch((error: unknown) => {
+    if (!(error instanceof RequestRefusedError) || error.details.reason !== "movement-refused") throw error;
+    throw new Error(
+      `The cash book does not have these ${money(Math.abs(amountMinor))} under that method. Choose the method that it has them under now. If it has several, first correct them to one with “Record money”.`,
+    );
+  });
 }
 
 /** Asks the market what a movement would leave. Throws an error to show to the user. */
@@ -134,6 +155,6 @@ export async function previewMovement(
   const { amountMinor, method, correction, formerMethod } = movement;
   // Staff pay last, because until the debt is recorded as paid, a program may pay it too.
   const isToPay = amountMinor < 0 && method !== "chargeback" && !correction && !formerMethod;
-  const payment = ` Now pay ${tools.money(-amountMinor)} for order #${order.number} ${methodLabels[method]}.`;
+  const payment = ` Now pay ${tools.money(-amountMinor)} for order #${purchase.orders.join(", #")} ${methodLabels[method]}.`;
   return { path, body, balance: data.balance, message: `It is recorded.${isToPay ? payment : ""}` };
 }

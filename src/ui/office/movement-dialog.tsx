@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { amountFieldText, type FormValues, noteFromForm, parseAmountField } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { balanceSentence, transferCaution } from "./money-needs.ts";
-import { type Method, methodLabels, previewMovement } from "./money-remedies.ts";
+import { insteadOfText, type Method, methodLabels, previewMovement } from "./money-remedies.ts";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { Receipt } from "./pieces.tsx";
 import { useFormValues } from "./purchase-form.tsx";
@@ -20,7 +20,7 @@ export const FormerMethodField = ({ name }: { readonly name: string }): JSX.Elem
     name={name}
     required
     options={[toChoose, ...Object.entries(methodLabels), ["unspecified", "without a method"]]}
-    hint="The history and the cash book show this"
+    hint="The cash book shows this. If the method was corrected since, choose the corrected one."
   />
 );
 
@@ -105,7 +105,9 @@ export function MovementDialog({
     const what = mistake ? "Correction" : direction === "in" ? "Received" : "Paid back";
     return {
       summary: [
-        <Receipt rows={[[`${what}, ${methodLabels[method]}`, amountMinor, "total"]]} />,
+        <Receipt
+          rows={[[`${what}, ${methodLabels[method]}${insteadOfText(formerMethod)}`, amountMinor, "total"]]}
+        />,
         <Afterwards sentence={balanceSentence({ ...purchase, balance }, office.money)} />,
       ],
       async run() {

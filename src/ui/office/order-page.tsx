@@ -10,7 +10,7 @@ import { EraseCustomer } from "./erase-customer.tsx";
 import { ExchangeDialog } from "./exchange.tsx";
 import { type FeedChange, withOriginalChangeFields } from "./item-history.ts";
 import { adviceFor } from "./money-needs.ts";
-import { chargeOf, methodLabels } from "./money-remedies.ts";
+import { chargeOf, insteadOfText, methodLabels } from "./money-remedies.ts";
 import type { PurchaseProps } from "./movement-dialog.tsx";
 import { type Api, type Office, type Order, useApiGet, useOffice, useReloadedOnChange } from "./office.ts";
 import { fulfillmentBadge, orderStatusLabel } from "./order-list.tsx";
@@ -170,7 +170,7 @@ function renderMovement(change: FeedChange, money: Office["money"]): JSX.Element
   const { moved, movement } = withOriginalChangeFields(change);
   const texts = [
     moved && money(moved.amountMinor),
-    movement && methodLabels[movement.method],
+    movement && methodLabels[movement.method] + insteadOfText(moved?.formerMethod),
     movement?.reference,
   ];
   return (moved ?? movement) && <small>{texts.filter(Boolean).join(", ")}</small>;

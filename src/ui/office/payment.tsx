@@ -12,7 +12,7 @@ import {
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField, type PreparedChange } from "./forms.tsx";
 import { adviceFor, balanceSentence, unpaidOf, usesProvider } from "./money-needs.ts";
-import { chargeOf, methodLabels } from "./money-remedies.ts";
+import { chargeOf, checkFormerMethod, methodLabels } from "./money-remedies.ts";
 import {
   FormerMethodField,
   MovementDialog,
@@ -145,6 +145,7 @@ export function PaymentDialog({
       ...movementFromForm(values.method ?? way, values),
       ...noteFromForm(values),
     };
+    await checkFormerMethod(office, order, Math.sign(chargedMinor) * statedElsewhere(payment), values.method);
     const { data: after } = await request<Order>("POST", `${path}?dryRun=true`, body);
     if (paid === "elsewhere" && chargedMinor < 0) checkHandOver(after.balance, money);
     const sharing = await sharedPaymentWarning(office, reference, order.number);

@@ -11,7 +11,7 @@ import {
   parseAmountField,
 } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";
-import { methodLabels } from "./money-remedies.ts";
+import { checkFormerMethod, methodLabels } from "./money-remedies.ts";
 import { FormerMethodField, MovementReferenceField, toChoose } from "./movement-dialog.tsx";
 import { type Api, type OrderProps, useOffice } from "./office.ts";
 import { DataTable } from "./pieces.tsx";
@@ -145,7 +145,8 @@ export function CorrectDialog({
   if (!isOpen || !may("checkout")) return false;
   const rows = refundRows(order);
   const original = originalOf(rows, row);
-  const review = (values: FormValues) => {
+  const review = async (values: FormValues) => {
+    if (row.paidElsewhere) await checkFormerMethod(office, order, -refundMinor, values.method);
     const body = {
       refundId,
       ...(values.part === "" && { of: "order" }),

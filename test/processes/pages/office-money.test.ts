@@ -521,7 +521,7 @@ test("the back office shows amounts before it saves them", { skip: skipWithoutCh
       await enter(order, "Record money", { Amount: "59" });
       await choose({ Money: "in", Method: "bank", "This corrects a mistake": "entry" });
       await press("Review");
-      await dialog.getByText("At most €58.00 can be entered").waitFor();
+      await dialog.getByText("At most €58.00 can be corrected").waitFor();
       await field("Amount").fill("8");
       assert.match(await review(), /-€8\.00Afterwards: The buyer owes €8\.00\./);
       await save("Record money");

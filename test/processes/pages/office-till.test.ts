@@ -85,6 +85,9 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await open(order, "Refund", { "Refund amount": "0" });
     await press("Review");
     await dialog.getByText("The refund must be at least €0.01.").waitFor();
+    await fill({ "Refund amount": "99999999999999999999" });
+    await press("Review");
+    await dialog.getByText("The refund is too large.").waitFor();
     await fill({ "Refund amount": "20", "Paid back": "in cash" });
     await save("Refund", "Nothing is owed.");
   });
@@ -101,6 +104,29 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     await open(order, "Record money", { Money: "comes in", Amount: "30", Method: "in cash" });
     await fill({ "This corrects a mistake": "method", "It was entered as paid": "by bank transfer" });
     await save("Record money", "Nothing is owed.");
+    await page.getByRole("row", { name: /^Method corrected €30\.00, in cash instead of by bank/ }).waitFor();
+  });
+
+  await t.test("a payment or a refund is not taken back under a method that it does not have", async () => {
+    const order = await invoice("Bowl", "cem");
+    const inCash = { movement: { method: "cash" } };
+    await api("POST", `${order}/payment`, { paid: "elsewhere", ...inCash });
+    await api("POST", `${order}/refunds`, { refundMinor: 800, paidElsewhere: true, ...inCash });
+    for (const [name, fields, submit] of [
+      ["Correct", { "Right amount": "0" }, "Correct"],
+      ["Edit payment", { Paid: "provider", "Payment's id": "pi_3" }, "Save"],
+    ] as const) {
+      await open(order, name, { ...fields, "It was entered as paid": "by bank transfer" });
+      await press("Review");
+      await dialog.getByText("The cash book does not have these").waitFor();
+      await fill({ "It was entered as paid": "in cash" });
+      await save(submit, "Nothing is owed.");
+    }
+    await open(await invoice("Bowl", "dan"), "Edit payment", { Paid: "provider", "Payment's id": "pi_3" });
+    await press("Review");
+    await dialog.getByText("already has this payment's id").waitFor();
+    await fill({ "Payment's id": "pi_4" });
+    await save("Save", "Nothing is owed.");
   });
 
   await t.test("one transfer pays two invoices", async () => {
