@@ -252,6 +252,8 @@ test("the API's reference lists every operation, and each of its examples succee
         const body = form.getByLabel("Body");
         await body.fill(JSON.stringify({ ...JSON.parse(await body.inputValue()), version }));
       }
+      if (name.endsWith("/movements"))
+        dataOf(await call(`${market().url}/orders/${number}/payment`, { body: { paid: "unpaid" } }));
       if (name.includes("/refunds/"))
         dataOf(await call(`${market().url}/orders/${number}/refunds`, { body: { refundMinor: 1 } }));
       if (name.includes("/fulfillments/"))
