@@ -181,6 +181,8 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const [review, setReview] = useState<PreparedChange>();
   /** The reviews that may have been saved, by the form's values. Reviewing those again could make a second request. */
   const sent = useRef(new Map<string, PreparedChange>()).current;
+  /** Whether a write has lost its reply. Closing forgets its key, so that entering it again would do it twice. */
+  const isInDoubt = useRef(false);
   const summary = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (review) summary.current?.scrollIntoView();
@@ -192,6 +194,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
     return beginAttempt();
   }, []);
   const finish = (message: string): void => {
+    isInDoubt.current = false;
     dialog.current?.close();
     done(message);
   };
@@ -224,6 +227,8 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
         sent.delete(key);
         setReview(undefined);
       }
+      isInDoubt.current ||=
+        error instanceof RequestRefusedError && error.details.reason === "outcome-unknown";
       const isOutdated = error instanceof RequestRefusedError && error.details.reason === "order-changed";
       const advice = isOutdated ? " This was not saved. Close the dialog to see the order as it is now." : "";
       const message =
@@ -238,7 +243,8 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const onCancel = (event: Event): void => void (isBusy && event.preventDefault());
   const onClose = (): void => {
     // A failed request may still have taken effect, so the screen is reloaded.
-    if (failure) done("");
+    if (isInDoubt.current) done(`“${label}” may have been saved. Check that before you enter it again.`);
+    else if (failure) done("");
     closed();
   };
   return (

@@ -183,6 +183,16 @@ test("staff record a day's money in the back office", { skip }, async (t) => {
     },
   );
 
+  await t.test("closing a dialog whose reply was lost leaves a warning", async () => {
+    await open(await invoice("Bowl", "fay"), "Record money", { Method: "in cash" });
+    await press("Review");
+    await page.route("**/movements", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await press("Record money");
+    await dialog.getByText("It is not known whether this was done").waitFor();
+    await press("Close");
+    await told("“Record money” may have been saved.");
+  });
+
   await t.test("an item's sale cannot end before it begins, even over two edits", async () => {
     const { id } = await api("PATCH", "items/Bowl", { availableFrom: "2999-01-02T00:00:00Z" });
     await open(`items/${id}`, "Edit");
