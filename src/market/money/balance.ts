@@ -5,6 +5,7 @@
 import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
+import { sum } from "./allocation/line-shares.ts";
 import { refundSteps } from "./order-amounts.ts";
 import {
   chargedAmount,
@@ -71,8 +72,26 @@ interface Entry {
   readonly insteadMinor?: number;
 }
 
-/** The order's charge and refunds, as if each had been recorded rightly at once: a correction joins what it corrects. */
-function entriesOf(state: OrderState): readonly Entry[] {
+/**
+ * A payment at the provider is dated at its order. But a part that was stated after money went out may replace that
+ * money, so it is dated there. Otherwise the replay would count both for a while, and refund the excess.
+ */
+function latePayments(state: OrderState, states: States): readonly Entry[] {
+  const paidOut = states.flatMap(movementsOf).filter(({ amountMinor }) => amountMinor < 0);
+  let restMinor = receivedByProvider(state);
+  return paidOut
+    .sort((a, b) => b.position - a.position)
+    .flatMap(({ position }) => {
+      const [earlier] = restMinor > 0 ? statesBefore([state], position) : [];
+      const lateMinor = earlier ? restMinor - receivedByProvider(earlier) : 0;
+      if (lateMinor <= 0) return [];
+      restMinor -= lateMinor;
+      return { position: position + 0.5, debtMinor: -lateMinor, receivedMinor: lateMinor };
+    });
+}
+
+/** The order's charge, refunds and movements, as if each had been recorded rightly at once: a correction joins what it corrects. */
+function entriesOf(state: OrderState, states: States): readonly Entry[] {
   const refunds = new Map<number, Entry>();
   for (const step of refundSteps(state)) {
     const original = refunds.get(step.corrects ?? step.freedBy ?? step.refundId);
@@ -80,33 +99,20 @@ function entriesOf(state: OrderState): readonly Entry[] {
     if (isPayable(step)) entry.debtMinor -= step.refundMinor;
     refunds.set(step.refundId, entry);
   }
+  const late = latePayments(state, states);
+  const lateMinor = sum(late.map(({ receivedMinor }) => receivedMinor));
   const charge: Entry = {
     position: state.order.position,
-    debtMinor: uncollectedAmount(state) - payableDifference(state),
-    receivedMinor: receivedByProvider(state),
+    debtMinor: uncollectedAmount(state) - payableDifference(state) + lateMinor,
+    receivedMinor: receivedByProvider(state) - lateMinor,
   };
-  return [charge, ...new Set(refunds.values())];
-}
-
-/**
- * A stated payment counts from the time of its order. So money that was taken back before the statement must never have
- * come in, or the provider would seem to have refunded it. Such a correction joins the newest payments before it.
- */
-function movementEntries(states: States): readonly Entry[] {
-  const statements = states.flatMap((state) => eventsOfKind(state, "payment-changed"));
-  const entries: Entry[] = [];
-  for (const movement of states.flatMap(movementsOf).sort((a, b) => a.position - b.position)) {
-    const { position, amountMinor, insteadMinor = 0, correction } = movement;
-    const entry = { position, debtMinor: -amountMinor, receivedMinor: 0, insteadMinor };
-    if (correction && statements.some((statement) => statement.position > position))
-      for (const earlier of entries.toReversed()) {
-        const takenMinor = Math.max(0, Math.min(entry.debtMinor, -earlier.debtMinor));
-        earlier.debtMinor += takenMinor;
-        entry.debtMinor -= takenMinor;
-      }
-    entries.push(entry);
-  }
-  return entries;
+  const movements = movementsOf(state).map(({ position, amountMinor, insteadMinor = 0 }) => ({
+    position,
+    debtMinor: -amountMinor,
+    receivedMinor: 0,
+    insteadMinor,
+  }));
+  return [charge, ...late, ...new Set(refunds.values()), ...movements];
 }
 
 /** The part of a debt that the provider refunds: what the shop owes, as far as the provider holds money. */
@@ -121,8 +127,9 @@ export function replayEntries(
   states: States,
 ): Readonly<Record<"debtMinor" | "heldMinor" | "refundsMinor", number>> {
   let [debtMinor, heldMinor, refundsMinor] = [0, 0, 0];
-  const entries = [...states.flatMap(entriesOf), ...movementEntries(states)];
-  for (const entry of entries.sort((a, b) => a.position - b.position)) {
+  for (const entry of states
+    .flatMap((state) => entriesOf(state, states))
+    .sort((a, b) => a.position - b.position)) {
     debtMinor += entry.debtMinor;
     heldMinor += entry.receivedMinor;
     const unmadeMinor = Math.min(entry.insteadMinor ?? 0, refundsMinor);

@@ -28,3 +28,29 @@ test("cash that was entered by mistake, taken back, and then paid by card leaves
   });
   await fc.assert(property, { numRuns: byDepth(15, 50, 500) });
 });
+
+test("a card payment is dated rightly around refunds, and keeps its date when it is stated again", async (t) => {
+  const { ok, add } = await shopFor(t);
+  await add("Vase", { quantity: 2, priceMinor: 10_000 });
+  const move = (order: number, amountMinor: number, more = {}) =>
+    ok(`POST /orders/${order}/movements`, { amountMinor, method: "cash", ...more });
+  const balance = async (order: number) => (await ok(`GET /orders/${order}/purchase`)).balance;
+
+  await ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
+  await move(0, 3_000);
+  await ok("POST /orders/0/refunds", { refundMinor: 10_000 });
+  await move(0, -3_000);
+  await ok("POST /orders/0/refunds/correct", { refundId: 1, refundMinor: 0 });
+  await ok("POST /orders/0/payment", { paid: "provider", reference: "pi_0" });
+  const { amountMinor = 0, providerRefundsMinor = 0 } = await balance(0);
+  assert.deepEqual([amountMinor, providerRefundsMinor], [0, 0]);
+
+  const card = { paid: "provider", reference: "pi_1", amountMinor: 4_000 };
+  await ok("POST /orders", { name: "Vase", quantity: 1, paid: "unpaid" });
+  await ok("POST /orders/1/payment", card);
+  await move(1, 6_000);
+  await ok("POST /orders/1/refunds", { refundMinor: 2_000 });
+  await move(1, -6_000, { correction: true });
+  await ok("POST /orders/1/payment", { ...card, note: "Check again" });
+  assert.deepEqual(await balance(1), { owedBy: "buyer", amountMinor: 6_000, providerRefundsMinor: 2_000 });
+});
