@@ -83,6 +83,25 @@ const withoutDroppedExchanges = (path: string, view: unknown): unknown =>
     ? view.filter((row) => !(["94", "195"].includes(row.order_number) && row.kind.endsWith("return")))
     : view;
 
+/**
+ * The reasons for which a purchase is listed now, where the release gave another: a buyer's debt instead of a card refund
+ * that is not due, and an exchange's unstated difference instead of an outdated outcome.
+ */
+const changedNeeds = ["unconfirmed → shortfall", "exceeds-payments → no-payment"];
+
+/** The list of purchases has grown since. It must still have each purchase that the release listed, with its figures. */
+function withoutNewlyListed(path: string, view: unknown, recorded: unknown): unknown {
+  if (!path.startsWith("/purchases") || !Array.isArray(view) || !Array.isArray(recorded)) return view;
+  const listed = new Map(recorded.map((purchase) => [purchase.orders[0], purchase]));
+  return view.flatMap((purchase) => {
+    const then = listed.get(purchase.orders[0]);
+    if (then === undefined) return [];
+    // A mere debt had no `need`.
+    const isChanged = !then.need || changedNeeds.includes(`${then.need?.reason} → ${purchase.need?.reason}`);
+    return isChanged ? { ...purchase, need: then.need } : purchase;
+  });
+}
+
 const recordings = readRecordings();
 
 for (const [i, recording] of recordings.entries()) {
@@ -114,7 +133,7 @@ for (const [i, recording] of recordings.entries()) {
       const views = await readViews(entries, paths);
       for (const path of paths) {
         const [now, then] = [views, recording.views].map((all) => withoutDroppedExchanges(path, all[path]));
-        assertSameExceptNewFields(now, then, path, rules);
+        assertSameExceptNewFields(withoutNewlyListed(path, now, then), then, path, rules);
       }
     },
   );

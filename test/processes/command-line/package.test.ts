@@ -191,7 +191,10 @@ test("a market started from the installed package serves its manual, and every e
     ["Pen", numericCell("2")],
   ]);
   writeFileSync(join(terminal.directory, "items.xlsx"), buildWorkbook({ Items: sheet }));
-  assert.match(await terminal.run(`${installedBazaar} import items.xlsx --dry-run`), /^1 added/m);
+  assert.match(
+    await terminal.run(`${installedBazaar} import items.xlsx --similar new --dry-run`),
+    /^1 added/m,
+  );
 
   const strictly = `${tsc} --ignoreConfig --strict --target es2024 --types node example-*.mts`;
   const files = writeClientExamples(up.url);
