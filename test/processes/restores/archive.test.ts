@@ -13,7 +13,7 @@ import {
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf, metricTotal } from "../../../lab/harness/http.ts";
-import { bazaar } from "../../../lab/harness/processes.ts";
+import { bazaar, commandLineIncludes } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { parseSegmentKey } from "../../../src/storage/archive/objects/segment.ts";
 import { markOf } from "../../../src/storage/archive/timelines/marks.ts";
@@ -195,8 +195,11 @@ test("the archive's maintenance process has ended when the market has stopped, e
     environment: { NODE_OPTIONS: `--require ${hook}` },
   });
   const pid = await eventually("the maintenance", () => existsSync(pidFile) && Number(readFileSync(pidFile)));
+  // The id alone does not tell: a dead process keeps it until it is reaped, and another one can then get it.
+  const isRunning = () => commandLineIncludes(pid, "archive-upkeep");
+  assert.ok(isRunning());
   await market.stop();
-  assert.throws(() => process.kill(pid, 0), { code: "ESRCH" });
+  assert.ok(!isRunning());
 });
 
 test("the operator removes the timeline that data which was put back has abandoned", async (t) => {
