@@ -371,7 +371,7 @@ longTest(
     const other = await shop.restore();
     await other.run(
       ship(0, { tracking: "secret" }),
-      refund(0, 1, { reference: "secret", by: { note: "secret" } }),
+      refund(0, 1, { reference: "secret", paidElsewhere: true, by: { note: "secret" } }),
     );
     const texts = async () =>
       JSON.stringify(await readChangeFeed(await shop.restore())).match(/secret/g)?.length;

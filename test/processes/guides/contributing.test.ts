@@ -74,7 +74,7 @@ const overridingSteps = fieldSteps
     ...step,
     block: step.block
       .replaceAll("minPerOrder", "ownMinimum")
-      .replace(/\["min per order.*]/, '["own minimum"]')
+      .replace(/"min per order.*"/, '"own minimum"')
       .replace(/32768(.*)"higher"/, '16384$1"own"'),
   }));
 
@@ -104,7 +104,7 @@ test("the type check reports each table that lacks a declared field or its refus
   const declarations = fieldSteps.filter(({ table }) => /termDeclarations|termsRefusals/.test(table));
   const omitted = fieldSteps.filter((step) => !declarations.includes(step)).map(({ path }) => path);
   const { stdout } = await checkTypes(copyWithField(t, declarations), omitted);
-  assert.deepEqual(stdout.match(/^src[^(]+/gm)?.sort(), omitted.sort(), stdout);
+  assert.deepEqual([...new Set(stdout.match(/^src[^(]+/gm))].sort(), omitted.sort(), stdout);
 });
 
 test("the examples pass the type check, and work", async (t) => {
