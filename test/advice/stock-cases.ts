@@ -241,8 +241,8 @@ export const stockCases: Cases = {
     market: {},
     async steps(a) {
       a.world.market.overrideRules({ importBytesMax: 400 });
-      const rows = Array.from({ length: 6 }, (_, i) => `${"x".repeat(70)}${i},1,1\n`);
-      const file = (part: readonly string[]): string => `name,price,quantity\n${part.join("")}`;
+      const rows = Array.from({ length: 6 }, (_, i) => `${"x".repeat(70)}${i},S${i},1,1\n`);
+      const file = (part: readonly string[]): string => `name,sku,price,quantity\n${part.join("")}`;
       await a.refused(/Split the file/, file(rows));
       for (const row of rows) await a.retry(file([row]));
     },
