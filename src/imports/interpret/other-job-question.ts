@@ -6,6 +6,7 @@
 import { type Finding, finding } from "../findings/finding.ts";
 import { jobRemedy } from "../findings/remedies.ts";
 import {
+  hasQuantityWord,
   isLineAmountHeading,
   isPriceHeading,
   isUnitPriceHeading,
@@ -43,7 +44,8 @@ function invoiceHeading(header: TableHeader, currency: string, changesPrices: bo
     (one) => one !== quantityHeading && isLineAmountHeading(one.replace(currency, "")),
   );
   if (amount && headings.some((one) => one !== amount && isPriceHeading(one))) return amount;
-  return changesPrices && columns.has("quantity") && isUnitPriceHeading(price) ? price : undefined;
+  const hasQuantities = columns.has("quantity") || headings.some(hasQuantityWord);
+  return changesPrices && hasQuantities && isUnitPriceHeading(price) ? price : undefined;
 }
 
 export function otherJobQuestion(

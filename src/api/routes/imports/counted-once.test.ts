@@ -49,7 +49,8 @@ test("an invoice without totals sets no selling prices unasked, and is received 
   const world = await startWorldForTest(t);
   await importSuccessfully(world, "name,sku,price,quantity\nMug,M,12.50,20");
   const invoice = "Invoice 17\nSKU,Qty,Unit Price\nM,10,4.10";
-  for (const file of [invoice, "Invoice No,SKU,Qty,Unit Price\n17,M,10,4.10"])
+  const order = "SKU,Qty Ordered,Unit Price\nM,10,4.10";
+  for (const file of [invoice, order, "Invoice No,SKU,Qty,Unit Price\n17,M,10,4.10"])
     assert.partialDeepStrictEqual(await problemsWithDefaults(world, file), [{ code: "other-job" }]);
   await importSuccessfully(world, invoice, "?delivery=17");
   assert.partialDeepStrictEqual(await allItems(world), [{ sku: "M", price: 12.5, quantity: 30 }]);

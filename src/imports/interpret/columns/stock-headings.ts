@@ -62,6 +62,7 @@ export const namesCount = containing(
 export const isPriceHeading = containing(
   "\\S*price|\\S*cost|rate|msrp|rrp|\\S*preis|prix|precio|prezzo|prijs|preço|ep",
 );
+export const hasQuantityWord = containing(quantityWords);
 export const isUnitPriceHeading = containing(
   "unit ?price|per unit|einzelpreis|stückpreis|prix unitaire|precio unitario",
 );
