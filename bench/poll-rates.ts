@@ -2,7 +2,7 @@
  * Calculates how often a crowd polls, by running the leader's and the front-ends' own pacing on a queue that keeps its
  * length. The sizing table in docs/reference/sales.md comes from here.
  */
-import { pauseBeforeOpening, pauseInQueue } from "../src/api/routes/waiting-room/pauses.ts";
+import { pauseBeforeOpening, pauseInQueue } from "../src/api/services/waiting-room/pauses.ts";
 import { sales } from "../src/app/features.ts";
 import { goods, openShop, requestIdInSession, tick } from "../src/app/fixture.test-support.ts";
 import { apply, commandsProposedWithTick, schema } from "../src/app/schema.ts";

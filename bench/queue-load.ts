@@ -5,7 +5,7 @@ import { createBuyerToken } from "../lab/harness/buyer-token.ts";
 import { call, dataOf } from "../lab/harness/http.ts";
 import type { MarketOptions } from "../lab/harness/market.ts";
 import { IdempotencyKeys } from "../src/api/http/writes/idempotency-keys.ts";
-import { issueTicket, readTicket } from "../src/api/routes/waiting-room/ticket.ts";
+import { issueTicket, readTicket } from "../src/api/services/waiting-room/ticket.ts";
 import { present } from "../src/lib/assert.ts";
 import { readSecret } from "../src/processes/supervisor/data-directory/data-directory.ts";
 import { queuePath } from "./browsers.ts";

@@ -2,7 +2,7 @@
  * Measures a front-end's memory per buyer in a waiting room, and how long counting those buyers (the census) blocks its
  * event loop: `node bench/room.ts`.
  */
-import { PresenceTable } from "../src/api/routes/waiting-room/presence-table.ts";
+import { PresenceTable } from "../src/api/services/waiting-room/presence-table.ts";
 
 const rounds = 21;
 const presenceTable = new PresenceTable(0x9e37_79b9);

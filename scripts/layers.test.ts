@@ -40,10 +40,11 @@ async function rulesBrokenBy(chain: string): Promise<readonly string[]> {
 
 const violatingImportsByRule: Readonly<Record<string, readonly string[]>> = {
   "a folder of src/features imports only lower ranks": ["src/features/orders/a.ts → src/features/holds/a.ts"],
+  "a folder of src/api imports only lower ranks": ["src/api/services/a.ts → src/api/routes/a.ts"],
   "every folder needs a rank in scripts/layers.ts": ["src/misc/a.ts", "src/features/misc/a.ts"],
   "no cycles between files": ["src/lib/a.ts → src/lib/b.ts → src/lib/a.ts"],
   "no cycles between folders": [
-    "src/api/x/a.ts → src/api/x/y/a.ts → src/api/x/b.ts",
+    "src/ui/x/a.ts → src/ui/x/y/a.ts → src/ui/x/b.ts",
     "lab/x/a.ts → lab/y/a.ts → lab/z/deep/a.tsx → lab/x/b.ts",
   ],
   "pure code needs neither Node nor a package": [

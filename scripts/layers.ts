@@ -22,6 +22,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "features",
     "app",
     "protocol",
+    "health",
     "replication",
     "storage",
     "imports",
@@ -31,6 +32,7 @@ const layerOrderByFolder: Readonly<Record<string, readonly string[]>> = {
     "recovery",
     "cli",
   ],
+  "src/api": ["http", "services", "routes", "dialects", "openapi"],
   "src/recovery": ["plan", "sources", "carry-over", "survey", "report", "carry-out", "entrances"],
   "src/imports": ["findings", "cells", "read", "map", "interpret", "match", "plan"],
   "src/features": [
@@ -91,7 +93,10 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^src\/(lib|client|market\/values)\//,
   ],
   "pages need only Preact": [browserCodePattern, sourceFilePattern, /^node_modules\/preact\//],
-  "the model of the pages needs neither Node nor a package": [/^src\/ui\/model\//, sourceFilePattern],
+  "the model of the pages needs neither Node nor a package": [
+    /^src\/(health|ui\/model)\//,
+    sourceFilePattern,
+  ],
   "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
   "Raft needs only lib": [/^src\/replication\/raft\//, /^(?!src\/)/, /^src\/(lib|replication\/raft)\//],
   "stores do not know the log or the network": [

@@ -37,13 +37,14 @@ const longUnitTests = [
   /^src\/storage\/archive\/(objects\/s3-objects|reading\/clock-errors|timelines\/timelines)\./,
   /^src\/storage\/state-copy\/copy-state\./,
   /^src\/api\/routes\/imports\/(import-job|reading|renamed-locations|row-identity)\./,
-  /^src\/api\/routes\/(packing\/(import-parcels|long-work|pick-list)|webhooks\/(delivery|receiver))\./,
+  /^src\/api\/routes\/packing\/(import-parcels|long-work|pick-list)\./,
+  /^src\/api\/services\/webhooks\/(concurrent-delivery|delivery|receiver)\./,
   /^src\/(processes\/frontend\/exports\/spool|ui\/office\/previews)\./,
   /^(bench|test\/advice)\//,
-  /^src\/api\/(routes\/waiting-room\/room|routes\/webhooks\/webhooks)\.test/,
+  /^src\/api\/(services\/waiting-room\/room|routes\/webhooks\/webhooks)\.test/,
   /^src\/api\/(openapi\/openapi|routes\/imports\/repeated-imports)\.test/,
   /^src\/imports\/(read\/xlsx\/workbook|interpret\/row-limit)\.test/,
-  /^src\/api\/routes\/(customers\/erasure-law|orders\/redundant-patches|webhooks\/concurrent-delivery)\.test/,
+  /^src\/api\/routes\/(customers\/erasure-law|orders\/redundant-patches)\.test/,
   /^src\/recovery\/(sources|carry-over|carry-out)\/(?!carry-changes\.test)/,
   /^src\/recovery\/entrances\/restore\./,
   /^src\/(lib\/threads\/idle-collection\.|ui\/manual\/html-pages\.)/,
@@ -122,7 +123,7 @@ const filesPerProcess = 5;
 const ordersFolder = "src/api/routes/orders/";
 
 /** Loading the market's modules takes about as long as the unit tests of each of these folders, so they share a process. */
-const lightFolders = /^(lab|src\/(app|cli|client|features|market|protocol|recovery))\//;
+const lightFolders = /^(lab|src\/(app|cli|client|features|health|market|protocol|recovery))\//;
 
 /**
  * Divides a group's test files among processes. The unit tests of one folder, such as `src/storage`, share a process.

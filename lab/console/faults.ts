@@ -2,11 +2,11 @@
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { FaultRequest } from "../../src/health/faults.ts";
+import { faultObstacle, resolveProcessNames } from "../../src/health/majority.ts";
 import { present } from "../../src/lib/assert.ts";
 import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
 import { askStatus, askSupervisorOrThrow } from "../../src/processes/supervisor/control/control-client.ts";
-import type { FaultRequest } from "../../src/ui/model/faults.ts";
-import { faultObstacle, resolveProcessNames } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /**

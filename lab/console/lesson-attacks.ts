@@ -1,7 +1,7 @@
 /** Automates the reader's steps in each lesson of docs/course, for the console's lesson button. */
 import { randomUUID } from "node:crypto";
+import type { FaultRequest } from "../../src/health/faults.ts";
 import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
-import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { type Answer, call, dataOf } from "../harness/http.ts";
 import { eventually } from "../harness/wait.ts";
 import { injectFault, loseDisk } from "./faults.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeClusterStatus } from "../../src/ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../src/health/cluster.test-support.ts";
 import { areClientErrorsExpected, judgePromises, type ShopperFindings } from "./verdicts.ts";
 
 const cleanFindings: ShopperFindings = {

@@ -1,9 +1,9 @@
 /** Pure functions that give a verdict on each promise of GUARANTEES.md, from what the shoppers have observed. */
 
+import { quorumStatusOf } from "../../src/health/majority.ts";
 import type { StateComparison } from "../../src/processes/replica/state-comparison.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/ui/model/frames.ts";
-import { quorumStatusOf } from "../../src/ui/model/majority.ts";
 import type { CheckerRule } from "../check/verdict.ts";
 
 /** Maps a checker rule to the promise that it verifies. Unlisted rules belong to `linearizable`. */

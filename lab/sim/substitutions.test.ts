@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { withSimulatedClock } from "./substitutions.ts";
 
 test("the simulator turns dynamic imports of the modules that it replaces into static ones, to keep runs deterministic", () => {
-  const file = "api/routes/access/credentials.ts";
+  const file = "api/services/access/credentials.ts";
   for (const specifier of ["./verify-token.ts", "../access/verify-token.js", "node:fs/promises"]) {
     const text = withSimulatedClock(file, `await import("${specifier}");`);
     assert.match(text, /^import \* as (\w+) from "file:.*\/modules\/.*"; await \1;$/);

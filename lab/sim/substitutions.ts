@@ -50,17 +50,17 @@ export const replacedFiles: Readonly<Record<string, string>> = {
   "lib/random-pool.ts": replacementUrl("crypto.ts"),
   "lib/threads/start-thread.ts": replacementUrl("store-threads.ts"),
   "processes/frontend/connections/http-listener.ts": replacementUrl("http-listener.ts"),
-  "api/routes/access/verify-token.ts": replacementUrl("verify-token.ts"),
-  "api/routes/webhooks/address-guard.ts": replacementUrl("webhook-addresses.ts"),
-  "api/routes/webhooks/allowed-connection.ts": replacementUrl("webhook-addresses.ts"),
-  "api/routes/webhooks/receiver-pool.ts": replacementUrl("receiver-pool.ts"),
+  "api/services/access/verify-token.ts": replacementUrl("verify-token.ts"),
+  "api/services/webhooks/address-guard.ts": replacementUrl("webhook-addresses.ts"),
+  "api/services/webhooks/allowed-connection.ts": replacementUrl("webhook-addresses.ts"),
+  "api/services/webhooks/receiver-pool.ts": replacementUrl("receiver-pool.ts"),
   "processes/frontend/cache/leased-reads.ts": replacementUrl("leased-reads.ts"),
   "replication/raft/step.ts": replacementUrl("raft-step.ts"),
   "market/core/apply.ts": replacementUrl("apply.ts"),
 };
 
 /** Production files that are imported on demand during a run. Loading them then would take real time. */
-const preloadedFiles: ReadonlySet<string> = new Set(["api/routes/webhooks/deliveries.ts"]);
+const preloadedFiles: ReadonlySet<string> = new Set(["api/services/webhooks/deliveries.ts"]);
 
 const replacedGlobals = [
   "setTimeout",

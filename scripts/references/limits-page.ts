@@ -10,7 +10,7 @@ import {
   queryLimits,
 } from "../../src/api/http/request/limits.ts";
 import { buyerHoldSecondsMax } from "../../src/api/routes/holds/limits.ts";
-import { liveLimits } from "../../src/api/routes/live/limits.ts";
+import { liveLimits } from "../../src/api/services/live/limits.ts";
 import { latestRules, rulesOf } from "../../src/app/schema.ts";
 import { marketFileBytesMax } from "../../src/cli/startup/market-choice.ts";
 import { itemsPerBuyerMax } from "../../src/features/access/buyer-holds.ts";

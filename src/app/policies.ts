@@ -2,7 +2,7 @@
  * The policies that features wrap around each other's commands, and the handlers that run when stock is released.
  *
  * Before a request becomes a command, a front-end checks the caller's credentials, rate limit and permissions
- * (api/routes/access/gate.ts). The route then validates the body. For a hold, it also checks the caller's maximum hold
+ * (api/services/access/gate.ts). The route then validates the body. For a hold, it also checks the caller's maximum hold
  * duration and the signature of any waiting-room ticket, and it refuses a buyer who names another customer
  * (api/routes/holds/api.ts).
  *

@@ -5,6 +5,7 @@ import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
 import { refuseRealShopIn } from "../../../src/cli/diagnosis/real-shop.ts";
 import { forcedStopExitCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
 import { ClientFailure } from "../../../src/client/failure.ts";
+import { accessStatus } from "../../../src/health/access-status.ts";
 import {
   CommandFailure,
   type ExitCode,
@@ -16,7 +17,6 @@ import { requestLimits } from "../../../src/market/values/request-limits.ts";
 import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
 import { operatorToken, runningMarketUrl } from "../../../src/processes/supervisor/control/running-market.ts";
 import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
-import { accessStatus } from "../../../src/ui/model/access-status.ts";
 import { verifyHistory } from "../../check/main.ts";
 import { createDialectService } from "../../shopper/dialect-service.ts";
 import { type DialectChoice, resolveDialect } from "../../shopper/dialects/all.ts";

@@ -4,7 +4,7 @@ import type { MutantTable } from "../../sim/mutant.ts";
 export const mutants: MutantTable = {
   "keys-never-outdated": {
     rule: "a front-end that cannot renew its keys stops accepting them",
-    file: "api/routes/access/access-copy.ts",
+    file: "api/services/access/access-copy.ts",
     from: "nowMs < this.#readSentAtMs + keysValidMs && ",
     to: "",
   },
@@ -28,7 +28,7 @@ export const mutants: MutantTable = {
   },
   "proxy-overlooked": {
     rule: "a request that came through a proxy needs credentials for what only an operator may do",
-    file: "api/routes/access/gate.ts",
+    file: "api/services/access/gate.ts",
     from: "createStrangers(copy, proxiedProblem)",
     to: "this.#directStrangers",
   },
@@ -52,13 +52,13 @@ export const mutants: MutantTable = {
   },
   "token-foreign-until-keys-are-known": {
     rule: "a front-end that has not heard of the keys does not take a buyer for a stranger",
-    file: "api/routes/access/gate.ts",
+    file: "api/services/access/gate.ts",
     from: 'strangers === "shop" && this.isOpen',
     to: "this.#accessCopy.isKnown",
   },
   "remembered-token-never-expires": {
     rule: "a token that was verified before still expires",
-    file: "api/routes/access/credentials.ts",
+    file: "api/services/access/credentials.ts",
     from: "Date.now() < known.expiresMs",
     to: "true",
   },

@@ -40,19 +40,19 @@ export const mutants: MutantTable = requiringScarceGoods({
   },
   "lot-of-each-front-end": {
     rule: "a rank follows from the published seed, at every front-end",
-    file: "api/routes/waiting-room/room.ts",
+    file: "api/services/waiting-room/room.ts",
     from: "const rank = rankOf({ arrival, lot });",
     to: "const rank = rankOf({ arrival, lot }) + (this.id % 2);",
   },
   "place-lost-with-its-front-end": {
     rule: "a place is in the ticket, so a front-end need not remember its buyer",
-    file: "api/routes/waiting-room/room.ts",
+    file: "api/services/waiting-room/room.ts",
     from: "equalHash(ticket.sale, sale.nonce) ?",
     to: "equalHash(ticket.sale, sale.nonce) && this.#presentBuyers.get(lot) ?",
   },
   "late-buyers-in-the-draw": {
     rule: "buyers who come after the opening follow in the order of their arrival",
-    file: "api/routes/waiting-room/room.ts",
+    file: "api/services/waiting-room/room.ts",
     from: "Math.max(arrivalAt(time, sale.opensAt), firstArrivalFromRank(threshold))",
     to: "firstArrivalFromRank(threshold)",
   },

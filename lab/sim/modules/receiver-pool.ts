@@ -2,8 +2,8 @@
  * Wraps the production `ReceiverPool`, so that a run can see when a front-end sends a webhook's request, and when it
  * stops waiting for the answer. A receiver can see neither.
  */
-import type { AttemptResult, ReceiverOptions } from "../../../src/api/routes/webhooks/receiver.ts";
-import { ReceiverPool as ProductionPool } from "../../../src/api/routes/webhooks/receiver-pool.ts";
+import type { AttemptResult, ReceiverOptions } from "../../../src/api/services/webhooks/receiver.ts";
+import { ReceiverPool as ProductionPool } from "../../../src/api/services/webhooks/receiver-pool.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { currentMachine } from "./clock.ts";

@@ -1,5 +1,5 @@
 /**
- * The simulator's stand-in for api/routes/access/verify-token.ts, whose library verifies tokens on a thread pool. As in
+ * The simulator's stand-in for api/services/access/verify-token.ts, whose library verifies tokens on a thread pool. As in
  * production, the result arrives asynchronously, so the signing API key may be revoked meanwhile.
  */
 import { createHmac } from "node:crypto";

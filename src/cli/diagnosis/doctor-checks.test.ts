@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { makeClusterStatus as plainCluster } from "../../health/cluster.test-support.ts";
 import { DurationHistogram } from "../../lib/duration-histogram.ts";
 import type { ArchiveStatus } from "../../protocol/archive.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
-import { makeClusterStatus as plainCluster } from "../../ui/model/cluster.test-support.ts";
 import { judgeCluster } from "../../ui/model/judge-cluster.ts";
 import { type DoctorFacts, diagnose } from "./doctor-checks.ts";
 

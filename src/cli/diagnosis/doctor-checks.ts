@@ -3,6 +3,18 @@
  * report the current problems in the cluster status, and also risks that would matter only during a sale. A check with
  * a matching alert in docs/alerts.yml uses that alert's threshold.
  */
+
+import { accessStatus } from "../../health/access-status.ts";
+import { quorumStatusOf, usesEmbeddedLog } from "../../health/majority.ts";
+import {
+  bySeverity,
+  findProblems,
+  hostText,
+  lagProblem,
+  type Problem,
+  type ProblemTopic,
+  problemTopics,
+} from "../../health/problems.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
 import { type DurationCounts, durationBucketBounds } from "../../lib/duration-histogram.ts";
 import {
@@ -12,17 +24,6 @@ import {
 } from "../../processes/supervisor/data-directory/disk-usage.ts";
 import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { accessStatus } from "../../ui/model/access-status.ts";
-import { quorumStatusOf, usesEmbeddedLog } from "../../ui/model/majority.ts";
-import {
-  bySeverity,
-  findProblems,
-  hostText,
-  lagProblem,
-  type Problem,
-  type ProblemTopic,
-  problemTopics,
-} from "../../ui/model/problems.ts";
 import { diskUsageText, formatByteSize, lowInodesText, pendingUpgradeNote } from "../output/status-text.ts";
 import { type CheckOf, type EngineFacts, engineChecks } from "./engine-checks.ts";
 import { type NextStart, nextStartProblems } from "./next-start.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import { drainBlockers } from "./drain-progress.ts";
 
 const idleFrontend = { "frontend-1": { requests: 0 } };

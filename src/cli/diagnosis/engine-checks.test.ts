@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import type { EngineServers } from "../../replication/external/port/engine.ts";
-import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
 import { type EngineFacts, engineChecks } from "./engine-checks.ts";
 
 const findingsText = (facts: EngineFacts): string =>

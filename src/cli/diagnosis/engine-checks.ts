@@ -1,8 +1,9 @@
 /** The checks of `doctor` that concern etcd or PostgreSQL: how many of its servers may fail, and how it is reached. */
+
+import { usesEmbeddedLog } from "../../health/majority.ts";
+import type { Problem } from "../../health/problems.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
 import type { EngineServers } from "../../replication/external/port/engine.ts";
-import { usesEmbeddedLog } from "../../ui/model/majority.ts";
-import type { Problem } from "../../ui/model/problems.ts";
 
 export interface EngineFacts {
   readonly cluster: ClusterStatus;

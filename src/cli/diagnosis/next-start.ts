@@ -4,6 +4,7 @@
  */
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import type { Problem } from "../../health/problems.ts";
 import { CommandFailure } from "../../lib/command-line/command-failure.ts";
 import { type EffectiveSetting, secretPlaceholder, secretVariables } from "../../lib/command-line/setting.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
@@ -15,7 +16,6 @@ import {
   supervisorFileName,
 } from "../../processes/supervisor/data-directory/supervisor-file.ts";
 import { isUrl } from "../../storage/archive/objects/location.ts";
-import type { Problem } from "../../ui/model/problems.ts";
 import { folderSettingsFile, settingNamed } from "../arguments/folder-settings.ts";
 import { acceptedFlags } from "../arguments/parse.ts";
 import { resolveFlags } from "../arguments/settings.ts";

@@ -3,6 +3,8 @@
  * itself.
  */
 import { join, resolve } from "node:path";
+import { usesEmbeddedLog } from "../../health/majority.ts";
+import { isLogUnrecoverable } from "../../health/problems.ts";
 import { commandToType } from "../../lib/command-to-type.ts";
 import { quoteForShell } from "../../lib/quote-for-shell.ts";
 import { repairRefusal } from "../../processes/supervisor/requests/store-repair.ts";
@@ -15,8 +17,6 @@ import {
   repairReplicasMin,
 } from "../../protocol/recovery-advice.ts";
 import { readLastCompactedIndex } from "../../storage/backup/lost-database.ts";
-import { usesEmbeddedLog } from "../../ui/model/majority.ts";
-import { isLogUnrecoverable } from "../../ui/model/problems.ts";
 
 const describeDeployment = (data: string, cluster: ClusterStatus): Deployment => ({
   data: resolve(data),

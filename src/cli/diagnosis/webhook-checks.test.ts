@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RenderedChange } from "../../api/http/pages/render-change-page.ts";
-import { eventTypes, sequencesOf } from "../../api/routes/webhooks/event-types.ts";
+import { eventTypes, sequencesOf } from "../../api/services/webhooks/event-types.ts";
 import { type WebhookFacts, webhookProblems } from "./webhook-checks.ts";
 
 const active: WebhookFacts = { id: 4, status: "active" };

@@ -1,11 +1,11 @@
 /** What `doctor` says about a webhook. It never shows the URL, whose path may be a secret. */
 
-import { isInMarketSequence } from "../../api/routes/webhooks/event-types.ts";
+import { isInMarketSequence } from "../../api/services/webhooks/event-types.ts";
 import type { components } from "../../client/api.generated.ts";
 import { pendingChangesMax } from "../../features/webhooks/progress.ts";
 import { stoppedByRestoreError } from "../../features/webhooks/tables.ts";
+import type { Problem } from "../../health/problems.ts";
 import { quoteCommand } from "../../lib/command-to-type.ts";
-import type { Problem } from "../../ui/model/problems.ts";
 
 export type WebhookFacts = Omit<components["schemas"]["Webhook"], "url" | "delivered" | "addedAt">;
 

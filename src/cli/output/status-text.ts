@@ -1,18 +1,8 @@
 /** Formats a market's status for the terminal. */
 
 import { latestRules } from "../../app/schema.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
-import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
-import {
-  areInodesLow,
-  type FreeSpace,
-  isDiskSpaceLow,
-} from "../../processes/supervisor/data-directory/disk-usage.ts";
-import { describeExternalTier } from "../../protocol/course.ts";
-import type { ClusterStatus, DiskUsage, ProcessRow } from "../../protocol/process.ts";
-import { countWithNoun } from "../../protocol/process-events.ts";
-import { accessStatus } from "../../ui/model/access-status.ts";
-import { archiveStatus } from "../../ui/model/archive-status.ts";
+import { accessStatus } from "../../health/access-status.ts";
+import { archiveStatus } from "../../health/archive-status.ts";
 import {
   clockOffsetText,
   drainingHosts,
@@ -23,8 +13,18 @@ import {
   pausedFeatureNotes,
   stalledRecoveryAdvice,
   unreachableLeaderText,
-} from "../../ui/model/problems.ts";
-import { lastScrubLines, scrubNotes } from "../../ui/model/scrub-status.ts";
+} from "../../health/problems.ts";
+import { lastScrubLines, scrubNotes } from "../../health/scrub-status.ts";
+import { quoteCommand } from "../../lib/command-to-type.ts";
+import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
+import {
+  areInodesLow,
+  type FreeSpace,
+  isDiskSpaceLow,
+} from "../../processes/supervisor/data-directory/disk-usage.ts";
+import { describeExternalTier } from "../../protocol/course.ts";
+import type { ClusterStatus, DiskUsage, ProcessRow } from "../../protocol/process.ts";
+import { countWithNoun } from "../../protocol/process-events.ts";
 
 const hashDigitsShown = 8;
 const bytesPerMebibyte = 1024 * 1024;

@@ -4,6 +4,7 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { accessStatus } from "../../health/access-status.ts";
 import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
 import { type EffectiveSetting, secretPlaceholder } from "../../lib/command-line/setting.ts";
 import { askStatus } from "../../processes/supervisor/control/control-client.ts";
@@ -12,7 +13,6 @@ import { storedTokenHash } from "../../processes/supervisor/data-directory/acces
 import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
 import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
 import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
-import { accessStatus } from "../../ui/model/access-status.ts";
 import { subcommandSpec } from "../arguments/parse.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { applyCourseFlags } from "../startup/course-flags.ts";

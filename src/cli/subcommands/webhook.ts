@@ -1,6 +1,6 @@
 /** `webhook`: manages webhooks, their secrets and their failing changes, over the API. */
 
-import { wantedTypes } from "../../api/routes/webhooks/event-types.ts";
+import { wantedTypes } from "../../api/services/webhooks/event-types.ts";
 import type { components } from "../../client/api.generated.ts";
 import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts";
 import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";

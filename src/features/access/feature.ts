@@ -1,6 +1,6 @@
 /**
  * Access control: what anonymous callers may do, the API keys of the shop's own programs, and the per-buyer limits.
- * Front-ends enforce these settings in api/routes/access/gate.ts.
+ * Front-ends enforce these settings in api/services/access/gate.ts.
  */
 
 import {

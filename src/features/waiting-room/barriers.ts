@@ -1,7 +1,7 @@
 /**
  * Barriers let the buyers in a long queue poll less often. A barrier is a promise, stored in the log: buyers at or
  * behind a given rank will not be admitted before a given tick. A front-end may then tell those buyers not to poll
- * until shortly before that tick (api/routes/waiting-room/pauses.ts). So every buyer polls again and is counted as
+ * until shortly before that tick (api/services/waiting-room/pauses.ts). So every buyer polls again and is counted as
  * present before their turn can come, even if processes die meanwhile.
  *
  * The buyers near their turn must still poll often. They are about 4,000 for each front-end, plus two for each unit in

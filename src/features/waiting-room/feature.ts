@@ -2,10 +2,10 @@
  * The waiting room, which makes buyers queue for the items of a sale.
  *
  * Waiting buyers are not stored in the log. Each buyer has a ticket, signed by a front-end, with their rank in the
- * queue (api/routes/waiting-room/ticket.ts). The leader logs only a threshold (pace.ts), and buyers with a lower rank
+ * queue (api/services/waiting-room/ticket.ts). The leader logs only a threshold (pace.ts), and buyers with a lower rank
  * may buy (gate.ts).
  *
- * Each front-end remembers who has polled recently (api/routes/waiting-room/room.ts), and reports their ranks to the
+ * Each front-end remembers who has polled recently (api/services/waiting-room/room.ts), and reports their ranks to the
  * leader (census.ts). A buyer who stops polling counts as absent, but keeps their rank. The leader admits one present
  * buyer per free unit, less the admitted buyers who may still buy. With `unitsPerBuyer`, it reserves that many units
  * for each admitted buyer (promised-units.ts).

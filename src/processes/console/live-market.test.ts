@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import type { Frame } from "../../ui/model/frames.ts";
 import { ControlServer } from "../supervisor/control/control-server.ts";
 import { writeSupervisorFile } from "../supervisor/data-directory/supervisor-file.ts";

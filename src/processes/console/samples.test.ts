@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeClusterStatus } from "../../ui/model/cluster.test-support.ts";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
 import { OrderLatencyMeter, OrderRateMeter, publishedOrderRate } from "./samples.ts";
 
 test("the order rate is computed from the order totals that replicas report, and is null when no replica reports", () => {

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { describe, test } from "node:test";
 import { changeFeedLimits } from "../../api/http/request/limits.ts";
-import { liveLimits } from "../../api/routes/live/limits.ts";
 import { openLiveStream } from "../../api/routes/live/page.test-support.ts";
+import { liveLimits } from "../../api/services/live/limits.ts";
 import { startWorldForTest, until } from "./test-support/fake-world.test-support.ts";
 
 Object.assign(liveLimits, { checkMs: 20 });

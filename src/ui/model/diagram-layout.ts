@@ -2,8 +2,9 @@
  * The diagram of a system, for the console and the manual. It has two rows of processes, and a strip of links above,
  * between and below them. A published system's links follow from the design that its tiers run.
  */
+
+import type { ObservedCluster, ProcessIdentity } from "../../health/observed-cluster.ts";
 import { type Design, designs } from "../../protocol/designs.ts";
-import type { ObservedCluster, ProcessIdentity } from "./observed-cluster.ts";
 
 type System = Pick<ObservedCluster, "engine" | "protocol" | "leader" | "isPartial">;
 type LinkEnd = ProcessIdentity["role"] | "leader" | "follower";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { makeClusterStatus } from "./cluster.test-support.ts";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
+import type { ObservedCluster } from "../../health/observed-cluster.ts";
 import { judgeCluster } from "./judge-cluster.ts";
-import type { ObservedCluster } from "./observed-cluster.ts";
 
 function outage(system: Partial<ObservedCluster>, ...down: readonly string[]): string | undefined {
   const rows = Object.fromEntries(down.map((name) => [name, { life: "down", up: false } as const]));

@@ -2,8 +2,8 @@
  * Judges a cluster's state, for the live screens and for Replay. Bazaar's own markets are judged by the rules of their log,
  * and published systems by what their tiers hold and answer. A conclusion that needs an unknown fact is left out.
  */
-import { type ObservedCluster, unknownProcesses } from "./observed-cluster.ts";
-import { findProblems, majorityProblem, type Problem } from "./problems.ts";
+import { type ObservedCluster, unknownProcesses } from "../../health/observed-cluster.ts";
+import { findProblems, majorityProblem, type Problem } from "../../health/problems.ts";
 import { tierProblems } from "./tier-verdicts.ts";
 
 export interface Judgment {

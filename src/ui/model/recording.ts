@@ -4,6 +4,7 @@
  * do not contain that.
  */
 
+import type { ObservedCluster, ProcessIdentity } from "../../health/observed-cluster.ts";
 import type { LinkRules } from "../../lib/net/link-faults.ts";
 import { courseServers } from "../../protocol/course.ts";
 import { electedLeader, leaderName, withMemberships } from "../../protocol/leader.ts";
@@ -12,7 +13,6 @@ import type { GroupMember } from "../../protocol/process-events.ts";
 import type { TimelineEvent } from "../../protocol/timeline.ts";
 import type { OrderCount } from "../../storage/sqlite/order-history.ts";
 import type { FormattedEvent, Sample } from "./frames.ts";
-import type { ObservedCluster, ProcessIdentity } from "./observed-cluster.ts";
 import { differenceLastsMs } from "./tier-findings.ts";
 
 export interface RecordedEvent extends FormattedEvent {

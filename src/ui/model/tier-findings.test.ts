@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { makeClusterStatus } from "../../health/cluster.test-support.ts";
+import type { ObservedCluster } from "../../health/observed-cluster.ts";
 import type { TierContents } from "../../protocol/tier-contents.ts";
-import { makeClusterStatus } from "./cluster.test-support.ts";
-import type { ObservedCluster } from "./observed-cluster.ts";
 import { lastingFindings } from "./tier-findings.ts";
 import { judgeTierPromises, tierProblems } from "./tier-verdicts.ts";
 

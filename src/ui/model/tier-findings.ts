@@ -1,4 +1,6 @@
 /** Compares what the tiers of a published system hold with each other, and with what clients were told. */
+
+import { type ObservedCluster, unknownProcesses } from "../../health/observed-cluster.ts";
 import type { ProcessRow } from "../../protocol/process.ts";
 import type {
   ClientAnswer,
@@ -7,7 +9,6 @@ import type {
   SeenOrder,
   TierContents,
 } from "../../protocol/tier-contents.ts";
-import { type ObservedCluster, unknownProcesses } from "./observed-cluster.ts";
 
 /**
  * Tiers also differ while a message is on its way, and they are not observed at the same instant. So a difference is

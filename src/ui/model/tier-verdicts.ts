@@ -1,8 +1,9 @@
 /** Words the findings about a published system (tier-findings.ts): as problems, and as verdicts on its own promises. */
+
+import type { ObservedCluster } from "../../health/observed-cluster.ts";
+import type { Problem } from "../../health/problems.ts";
 import type { SeenOrder } from "../../protocol/tier-contents.ts";
 import type { PromiseVerdict } from "./frames.ts";
-import type { ObservedCluster } from "./observed-cluster.ts";
-import type { Problem } from "./problems.ts";
 import {
   type Finding,
   findDifferences,

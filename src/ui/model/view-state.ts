@@ -1,5 +1,6 @@
 /** The state that the console's screens display, built up from the updates (frames) received so far. */
 
+import type { ObservedCluster } from "../../health/observed-cluster.ts";
 import type { ProcessRow } from "../../protocol/process.ts";
 import type {
   FormattedEvent,
@@ -11,7 +12,6 @@ import type {
   TimedOrder,
 } from "./frames.ts";
 import { lastEvents } from "./frames.ts";
-import type { ObservedCluster } from "./observed-cluster.ts";
 import { differenceLastsMs } from "./tier-findings.ts";
 
 export interface ViewState extends StaticMarketInfo {

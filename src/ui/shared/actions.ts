@@ -2,7 +2,7 @@
  * The actions available to the console's screens. The console's server performs them. A saved recording rejects them
  * all.
  */
-import type { FaultRequest } from "../model/faults.ts";
+import type { FaultRequest } from "../../health/faults.ts";
 
 export interface MarketReply {
   readonly status: number;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { type FaultRequest, faultCommandLines } from "../model/faults.ts";
+import { type FaultRequest, faultCommandLines } from "../../health/faults.ts";
 import type { ConsolePermissions } from "../model/frames.ts";
 import type { ViewState } from "../model/view-state.ts";
 import type { ConsoleActions } from "./actions.ts";

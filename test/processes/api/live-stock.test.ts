@@ -7,8 +7,8 @@ import { describe, test } from "node:test";
 import { call, dataOf, metricTotal } from "../../../lab/harness/http.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { addKey, buyerTokenHeaders } from "../../../src/api/routes/access/access.test-support.ts";
-import { liveLimits } from "../../../src/api/routes/live/limits.ts";
 import { openLiveStream, stockEvent, type TestPage } from "../../../src/api/routes/live/page.test-support.ts";
+import { liveLimits } from "../../../src/api/services/live/limits.ts";
 import { startWorldForTest } from "../../../src/processes/frontend/test-support/fake-world.test-support.ts";
 import { registerCleanup, startMarket } from "../market.test-support.ts";
 

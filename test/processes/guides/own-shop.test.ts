@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { bazaar, collectOutput, hasExited, waitForExit } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { startReceiver } from "../../../src/api/routes/webhooks/receiver-example.test-support.ts";
-import { retryPauseMs } from "../../../src/api/routes/webhooks/retry-pause.ts";
+import { retryPauseMs } from "../../../src/api/services/webhooks/retry-pause.ts";
 import { BazaarClient } from "../../../src/client/client.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";

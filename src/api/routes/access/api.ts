@@ -28,11 +28,11 @@ import {
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
-import { keyCacheExpiryMs } from "./access-copy.ts";
-import { AccessMaintenance } from "./access-maintenance.ts";
+import { keyCacheExpiryMs } from "../../services/access/access-copy.ts";
+import { AccessMaintenance } from "../../services/access/access-maintenance.ts";
+import { keySecret } from "../../services/access/credentials.ts";
+import { quotaHeaders } from "../../services/access/rate-limit.ts";
 import { callerRoute } from "./caller-route.ts";
-import { keySecret } from "./credentials.ts";
-import { quotaHeaders } from "./rate-limit.ts";
 
 const allowAdmins: AccessRule = { keys: [], strangers: "never" };
 

@@ -9,7 +9,7 @@ import { respondData } from "../../http/request/http-context.ts";
 import { route } from "../../http/route.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { array, data, integer, namedSchema, reply, string, stringEnum } from "../../http/schemas/replies.ts";
-import type { AccessMaintenance } from "./access-maintenance.ts";
+import type { AccessMaintenance } from "../../services/access/access-maintenance.ts";
 
 export const callerRoute = route("GET /caller", {
   summary: "Get the name and scopes of the key that sent this request, and the market's name and currency.",

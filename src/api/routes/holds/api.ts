@@ -31,11 +31,11 @@ import { data, integer, namedSchema, page, reply } from "../../http/schemas/repl
 import { freshnessParameters } from "../../http/schemas/url.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
+import { invalidTicketError, withAdmission } from "../../services/waiting-room/ticket.ts";
 import { quantityErrorFields } from "../items/refusals.ts";
 import { buildWriteOffField, restockField } from "../orders/fields/restock.ts";
 import { placedOrderReply } from "../orders/fields/schemas.ts";
 import { orderCounter } from "../orders/placing/place-order.ts";
-import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
 import {
   buyerHoldSecondsMax,
   type HoldLimits,

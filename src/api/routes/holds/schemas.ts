@@ -24,6 +24,7 @@ import {
 } from "../../http/schemas/reader.ts";
 import { boolean, integer, namedSchema, reply, stringEnum, timestamp } from "../../http/schemas/replies.ts";
 import { limit, type PathParameter, parameter, queryInteger } from "../../http/schemas/url.ts";
+import { ticketField } from "../../services/waiting-room/ticket.ts";
 import { adjustmentsField, metadataChangeField, metadataField } from "../orders/fields/detail-fields.ts";
 import { restockField } from "../orders/fields/restock.ts";
 import {
@@ -40,7 +41,6 @@ import {
   readLines,
   readOrder,
 } from "../orders/placing/order-body.ts";
-import { ticketField } from "../waiting-room/ticket.ts";
 
 export const holdIdPathParameter: PathParameter<Hash128> = {
   schema: secret,

@@ -9,8 +9,8 @@ import { text } from "../../http/schemas/fields.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { string } from "../../http/schemas/replies.ts";
 import { parameter } from "../../http/schemas/url.ts";
-import { LiveStreams } from "./live-streams.ts";
-import { eventStreamType } from "./stream-connections.ts";
+import { LiveStreams } from "../../services/live/live-streams.ts";
+import { eventStreamType } from "../../services/live/stream-connections.ts";
 
 const eventStreamSchema = describe(
   'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. If the current stock cannot be read, for example because no leader answers, an open stream repeats its last figures with `"stale":true`, and a new request gets 503.',

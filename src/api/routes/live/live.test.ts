@@ -8,8 +8,8 @@ import {
   type WorldOptions,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
 import { shopFor } from "../../../processes/frontend/test-support/shop.test-support.ts";
+import { liveLimits } from "../../services/live/limits.ts";
 import { addKey, bearer, localTokenHeaders, setAccess } from "../access/access.test-support.ts";
-import { liveLimits } from "./limits.ts";
 import { openLiveStream, stockEvent } from "./page.test-support.ts";
 
 Object.assign(liveLimits, { updateMs: 20, checkMs: 20, staleAfterMs: 30_000 });

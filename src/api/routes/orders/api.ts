@@ -14,7 +14,7 @@ import { annotate, convert, object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, page, rawJsonSchema } from "../../http/schemas/replies.ts";
 import { freshnessParameters, parameter } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
-import { invalidTicketError, withAdmission } from "../waiting-room/ticket.ts";
+import { invalidTicketError, withAdmission } from "../../services/waiting-room/ticket.ts";
 import { exportOrders, orderExportParameters, orderExportProblem } from "./exports/export-orders.ts";
 import { orderChangeFields, preconditionOf, preconditionRefusals } from "./fields/if-revision.ts";
 import { checkMovement, unmarkedMovementSchema } from "./fields/movement-fields.ts";

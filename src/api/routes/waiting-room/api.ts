@@ -33,9 +33,18 @@ import { limit, parameter, queryInteger } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { refusalToProblem } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
+import { WaitingRooms } from "../../services/waiting-room/rooms.ts";
+import type { FoundSales } from "../../services/waiting-room/sale-reads.ts";
+import {
+  deriveSaleSeed,
+  drawLot,
+  forgedTicketProblem,
+  hashOfSeed,
+  invalidTicketError,
+  issueTicket,
+  readTicket,
+} from "../../services/waiting-room/ticket.ts";
 import { quote } from "../items/refusals.ts";
-import { WaitingRooms } from "./rooms.ts";
-import type { FoundSales } from "./sale-reads.ts";
 import {
   admissionReply,
   newAdmissionBody,
@@ -46,15 +55,6 @@ import {
   salePathParameter,
   saleReply,
 } from "./schemas.ts";
-import {
-  deriveSaleSeed,
-  drawLot,
-  forgedTicketProblem,
-  hashOfSeed,
-  invalidTicketError,
-  issueTicket,
-  readTicket,
-} from "./ticket.ts";
 
 /**
  * The lottery's seed is published this long after a sale opens. By then every front-end has stopped issuing lottery

@@ -24,7 +24,7 @@ import {
   timestamp,
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
-import { ticketField } from "./ticket.ts";
+import { ticketField } from "../../services/waiting-room/ticket.ts";
 
 const admissionSecondsByDefault = 120;
 

@@ -29,10 +29,10 @@ import { anyChange, array, data, reply, string, timestamp } from "../../http/sch
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
-import { eventTypes } from "./event-types.ts";
-import { countDropped, secondsBehind } from "./feed-pages.ts";
-import { webhookSecret } from "./signature.ts";
-import { LazyDeliveries } from "./webhook-deliveries.ts";
+import { eventTypes } from "../../services/webhooks/event-types.ts";
+import { countDropped, secondsBehind } from "../../services/webhooks/feed-pages.ts";
+import { webhookSecret } from "../../services/webhooks/signature.ts";
+import { LazyDeliveries } from "../../services/webhooks/webhook-deliveries.ts";
 import {
   failureFields,
   optionFields,
@@ -109,7 +109,7 @@ function submitIfAddressAllowed(
   const { url } = call.body;
   if (allowsPrivateAddresses(call.context)) return submit(call, command);
   // Loaded on demand, because most markets have no webhooks.
-  return void import("./address-guard.ts")
+  return void import("../../services/webhooks/address-guard.ts")
     .then((guard) => guard.hostIsRefusedAddress(url, guard.publicAddressCheck()))
     .catch(() => true)
     .then((isRefused) =>

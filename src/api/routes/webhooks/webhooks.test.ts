@@ -16,9 +16,9 @@ import {
   type World,
   withIdempotencyKey,
 } from "../../../processes/frontend/test-support/fake-world.test-support.ts";
-import { webhookLimits } from "./limits.ts";
+import { webhookLimits } from "../../services/webhooks/limits.ts";
+import { signDelivery } from "../../services/webhooks/signature.ts";
 import { startReceiver } from "./receiver-example.test-support.ts";
-import { signDelivery } from "./signature.ts";
 
 const oneFishOrder = { name: "FishCo", quantity: 1 };
 

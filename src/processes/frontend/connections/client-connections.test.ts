@@ -5,7 +5,7 @@ import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import type { Peer } from "../../../api/http/request/caller.ts";
-import { liveLimits } from "../../../api/routes/live/limits.ts";
+import { liveLimits } from "../../../api/services/live/limits.ts";
 import { until } from "../test-support/fake-world.test-support.ts";
 import { openTestListener } from "../test-support/listener.test-support.ts";
 

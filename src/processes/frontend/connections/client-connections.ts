@@ -7,7 +7,7 @@
 
 import type { Socket } from "node:net";
 import { httpLimits } from "../../../api/http/request/limits.ts";
-import { RecentMap } from "../../../api/routes/access/recent-map.ts";
+import { RecentMap } from "../../../api/services/access/recent-map.ts";
 import { connectionLimitFor } from "../../../lib/net/connection-limit.ts";
 import { LruList, type LruNode } from "../cache/lru-list.ts";
 

@@ -2,7 +2,7 @@
 
 import type { FunctionComponent, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { accessStatus } from "../../model/access-status.ts";
+import { accessStatus } from "../../../health/access-status.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
 import type { ViewState } from "../../model/view-state.ts";
 import type { Api, MarketApi, OfficeNavigation, Scope } from "../../office/office.ts";

@@ -1,10 +1,10 @@
 /** The cluster screen: current problems with advice, then the cluster as a diagram and as a table. */
 import type { JSX } from "preact";
+import { quorumStatusOf } from "../../../health/majority.ts";
+import { type ObservedCluster, unknownProcesses } from "../../../health/observed-cluster.ts";
+import type { Problem } from "../../../health/problems.ts";
 import type { ProcessRow } from "../../../protocol/process.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
-import { quorumStatusOf } from "../../model/majority.ts";
-import { type ObservedCluster, unknownProcesses } from "../../model/observed-cluster.ts";
-import type { Problem } from "../../model/problems.ts";
 import { formatDuration, formatInteger, formatMemory, formatRate } from "../../shared/format.ts";
 import { EmptyState, type ScreenProps, Section, SuggestedFix, Table } from "../../shared/parts.tsx";
 import { Diagram, processStateText, processStyleClass } from "./diagram.tsx";

@@ -5,13 +5,13 @@
  */
 
 import type { ComponentChildren, JSX } from "preact";
-import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
-import { type DiagramLink, layOutDiagram } from "../../model/diagram-layout.ts";
 import {
   type ObservedCluster,
   type ProcessIdentity,
   unknownProcesses,
-} from "../../model/observed-cluster.ts";
+} from "../../../health/observed-cluster.ts";
+import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
+import { type DiagramLink, layOutDiagram } from "../../model/diagram-layout.ts";
 import { formatInteger } from "../../shared/format.ts";
 
 export function processStateText(row: ProcessRow, { engine, leader, term }: ClusterStatus): string {

@@ -2,11 +2,11 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
+import { type FaultRequest, faultCommandLines } from "../../../health/faults.ts";
+import { describeFaultEffect, faultObstacle, resolveProcessNames } from "../../../health/majority.ts";
 import { processGroups } from "../../../lib/command-line/process-groups.ts";
 import type { ClusterStatus } from "../../../protocol/process.ts";
-import { type FaultRequest, faultCommandLines } from "../../model/faults.ts";
 import { judgeCluster } from "../../model/judge-cluster.ts";
-import { describeFaultEffect, faultObstacle, resolveProcessNames } from "../../model/majority.ts";
 import {
   ActionButton,
   EmptyState,

@@ -5,8 +5,8 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { standaloneObstacle } from "../../../health/majority.ts";
 import type { LessonProgress } from "../../model/lesson-progress.ts";
-import { standaloneObstacle } from "../../model/majority.ts";
 import { useAsyncData } from "../../shared/market-data.ts";
 import { ActionButton, MissingPermission, type ScreenProps, Section } from "../../shared/parts.tsx";
 import { type LessonText, lessonTexts } from "./lesson-texts.ts";

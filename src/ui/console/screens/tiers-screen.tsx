@@ -1,7 +1,7 @@
 /** What the tiers of a published system hold, side by side, and what their clients were told. */
 import type { JSX } from "preact";
+import type { ObservedCluster } from "../../../health/observed-cluster.ts";
 import type { ClientAnswer } from "../../../protocol/tier-contents.ts";
-import type { ObservedCluster } from "../../model/observed-cluster.ts";
 import {
   type Finding,
   lastingFindings,

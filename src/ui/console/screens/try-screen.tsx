@@ -1,7 +1,7 @@
 /** A sample market's first screen: steps that work in any order, and whose effects appear in the picture of the processes. */
 import type { ComponentChildren, JSX } from "preact";
+import { quorumStatusOf } from "../../../health/majority.ts";
 import type { ClusterStatus, ProcessRow } from "../../../protocol/process.ts";
-import { quorumStatusOf } from "../../model/majority.ts";
 import type { MarketReply } from "../../shared/actions.ts";
 import { formatInteger } from "../../shared/format.ts";
 import {

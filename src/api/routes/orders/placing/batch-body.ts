@@ -18,7 +18,7 @@ import { JsonNestingChecker } from "../../../http/request/json-nesting.ts";
 import { httpLimits } from "../../../http/request/limits.ts";
 import type { Problem } from "../../../http/request/problem.ts";
 import { readValue } from "../../../http/schemas/reader.ts";
-import type { WithTicket } from "../../waiting-room/ticket.ts";
+import type { WithTicket } from "../../../services/waiting-room/ticket.ts";
 import { batchBody, readOrderInBatch } from "./order-body.ts";
 import { type OrderTraits, orderTraits } from "./place-order.ts";
 

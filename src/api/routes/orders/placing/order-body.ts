@@ -23,8 +23,8 @@ import {
   readValue,
 } from "../../../http/schemas/reader.ts";
 import { rawJsonSchema } from "../../../http/schemas/replies.ts";
+import { ticketField, type WithTicket } from "../../../services/waiting-room/ticket.ts";
 import { itemIdentifierFields } from "../../items/link-fields.ts";
-import { ticketField, type WithTicket } from "../../waiting-room/ticket.ts";
 import { adjustmentsField, metadataField } from "../fields/detail-fields.ts";
 import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";
 

@@ -31,7 +31,7 @@ import {
   whenIdempotencyKeyReadable,
 } from "../../../http/writes/request-identity.ts";
 import { viewContextForCaller } from "../../../http/writes/submit-change.ts";
-import { withAdmission } from "../../waiting-room/ticket.ts";
+import { withAdmission } from "../../../services/waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";
 import { addStockCostEstimates, addWaitingListCosts } from "./batch-work.ts";

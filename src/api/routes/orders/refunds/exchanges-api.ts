@@ -21,7 +21,7 @@ import {
   publishAs,
 } from "../../../http/schemas/reader.ts";
 import { data, integer } from "../../../http/schemas/replies.ts";
-import { invalidTicketError, withAdmission } from "../../waiting-room/ticket.ts";
+import { invalidTicketError, withAdmission } from "../../../services/waiting-room/ticket.ts";
 import { metadataField } from "../fields/detail-fields.ts";
 import { orderChangeFields, preconditionOf } from "../fields/if-revision.ts";
 import { contradictoryPaymentSchemas, paidAtOnceFields, readPaidAtOnce } from "../fields/movement-fields.ts";

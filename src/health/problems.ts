@@ -1,10 +1,10 @@
 /** Derives a list of problems from a cluster's status, each with an explanation and a remedy, the most severe first. */
 
-import { quoteCommand } from "../../lib/command-to-type.ts";
-import type { LinkCut } from "../../lib/net/link-faults.ts";
-import { describeExternalTier } from "../../protocol/course.ts";
-import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
-import { lostLogRefusal } from "../../protocol/recovery-advice.ts";
+import { quoteCommand } from "../lib/command-to-type.ts";
+import type { LinkCut } from "../lib/net/link-faults.ts";
+import { describeExternalTier } from "../protocol/course.ts";
+import type { ClusterStatus, ProcessRow } from "../protocol/process.ts";
+import { lostLogRefusal } from "../protocol/recovery-advice.ts";
 import { accessStatus } from "./access-status.ts";
 import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";

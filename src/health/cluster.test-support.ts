@@ -1,5 +1,5 @@
 /** Builds `ClusterStatus` fixtures for tests. */
-import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
+import type { ClusterStatus, ProcessRow } from "../protocol/process.ts";
 
 type OverridesByProcess = Readonly<Record<string, Partial<ProcessRow>>>;
 

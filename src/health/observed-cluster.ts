@@ -1,5 +1,5 @@
 /** A cluster's status together with what the console does not know about it. */
-import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
+import type { ClusterStatus, ProcessRow } from "../protocol/process.ts";
 
 export type ProcessIdentity = Pick<ProcessRow, "name" | "role" | "id">;
 

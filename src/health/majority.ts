@@ -1,6 +1,6 @@
 /** How many failures the order replicas can still survive, now and after another fault. */
-import { matchesProcessName } from "../../lib/command-line/process-groups.ts";
-import type { ClusterStatus, ProcessRow } from "../../protocol/process.ts";
+import { matchesProcessName } from "../lib/command-line/process-groups.ts";
+import type { ClusterStatus, ProcessRow } from "../protocol/process.ts";
 import type { FaultRequest } from "./faults.ts";
 
 export interface QuorumStatus {

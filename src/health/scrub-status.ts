@@ -1,8 +1,8 @@
 /** Describes the results of the replicas' scrubs, for `status`, `doctor` and the console. */
 
-import { quoteCommand } from "../../lib/command-to-type.ts";
-import type { ClusterStatus, ProcessRow, ScrubStatus } from "../../protocol/process.ts";
-import { recoverAdvice, repairReplicasMin } from "../../protocol/recovery-advice.ts";
+import { quoteCommand } from "../lib/command-to-type.ts";
+import type { ClusterStatus, ProcessRow, ScrubStatus } from "../protocol/process.ts";
+import { recoverAdvice, repairReplicasMin } from "../protocol/recovery-advice.ts";
 import { usesEmbeddedLog } from "./majority.ts";
 
 type ScrubNote = Readonly<Record<"title" | "meaning" | "advice", string>>;

@@ -3,18 +3,18 @@
  * may have its own archive.
  */
 
-import { asSentence } from "../../lib/as-sentence.ts";
-import { quoteCommand } from "../../lib/command-to-type.ts";
-import { isoTime } from "../../lib/iso-time.ts";
-import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { asSentence } from "../lib/as-sentence.ts";
+import { quoteCommand } from "../lib/command-to-type.ts";
+import { isoTime } from "../lib/iso-time.ts";
+import { quoteForShell } from "../lib/quote-for-shell.ts";
 import {
   type ArchiveStatus,
   archiveLagMaxMs,
   isUnwritable,
   mergeArchiveStatuses,
   unarchivedEntriesMax,
-} from "../../protocol/archive.ts";
-import type { ClusterStatus } from "../../protocol/process.ts";
+} from "../protocol/archive.ts";
+import type { ClusterStatus } from "../protocol/process.ts";
 
 export interface ArchiveNote {
   readonly title: string;

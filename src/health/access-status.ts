@@ -1,5 +1,5 @@
 /** The market's access mode (for example, open or API keys required), as reported by the front-ends on all hosts. */
-import type { ClusterStatus } from "../../protocol/process.ts";
+import type { ClusterStatus } from "../protocol/process.ts";
 
 export interface AccessStatus {
   /** The distinct access modes reported. There may be several during a change or an upgrade, or none at all. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterStatus, ScrubStatus } from "../../protocol/process.ts";
+import type { ClusterStatus, ScrubStatus } from "../protocol/process.ts";
 import { lastScrubLines, scrubNotes } from "./scrub-status.ts";
 
 const clusterWith = (scrubs: ScrubStatus[], engine: ClusterStatus["engine"] = "embedded"): ClusterStatus => ({
