@@ -6,7 +6,7 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind } from "../tables/order-events.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { refundSteps } from "./order-amounts.ts";
-import { movementsOf, uncollectedAmount } from "./order-payment.ts";
+import { currentReference, movementsOf, uncollectedAmount } from "./order-payment.ts";
 import { withAllocations } from "./refund-breakdown.ts";
 
 export const purchaseOrdersMax = 200;
@@ -24,6 +24,10 @@ export const parentOf = (states: readonly OrderState[], { order }: OrderState): 
 
 export const numbersOf = (states: readonly OrderState[]): readonly OrderNumber[] =>
   states.map(({ order }) => order.number);
+
+export const referencesOf = (states: readonly OrderState[]): readonly string[] => [
+  ...new Set(states.flatMap((state) => currentReference(state) ?? [])),
+];
 
 export interface PurchaseOrders {
   /** Oldest first. */
@@ -91,6 +95,12 @@ export function statesBeforeStatements(states: readonly OrderState[]): readonly 
   return [...new Set(statements.map(({ position }) => position))]
     .sort((a, b) => a - b)
     .map((position) => statesBefore(states, position));
+}
+
+/** The references that corrections have removed. */
+export function formerReferencesOf(states: readonly OrderState[]): readonly string[] {
+  const current = referencesOf(states);
+  return referencesOf(statesBeforeStatements(states).flat()).filter((id) => !current.includes(id));
 }
 
 const newest = <Row extends { readonly position: number }>(rows: readonly Row[]): Row | undefined =>

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { test } from "node:test";
-import { purchaseForApi } from "../../api/routes/purchases/shown-purchase.ts";
 import { sales } from "../../app/features.ts";
 import { findItem, idempotencyKeyId, named, order, tick } from "../../app/fixture.test-support.ts";
 import { endImport } from "../../app/reserved-stock.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { importRow } from "../../features/imports/import-rows.ts";
+import { purchaseForApi } from "../../features/orders/shown-purchase.ts";
 import { waitingListTable } from "../../features/waiting-lists/tables.ts";
 import { salesTable, toPublicSale } from "../../features/waiting-room/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";

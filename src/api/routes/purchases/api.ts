@@ -1,6 +1,7 @@
 /** The HTTP routes for a purchase, which is an order with all its exchanges: its figures, payments and outcomes. */
 
 import { payoutSettings } from "../../../features/orders/operation.ts";
+import { purchaseForApi, referencesBeforeCorrections } from "../../../features/orders/shown-purchase.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { numbersOf, type PurchaseOrders } from "../../../market/money/purchase.ts";
@@ -29,7 +30,6 @@ import {
   purchaseReply,
   settlementBody,
 } from "./schemas.ts";
-import { purchaseForApi, referencesBeforeCorrections } from "./shown-purchase.ts";
 
 /** Reads the purchase of the order in the path. It has no orders if that order does not exist. */
 function withPurchase(

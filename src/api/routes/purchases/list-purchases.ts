@@ -1,5 +1,11 @@
 /** `GET /purchases`: the purchases whose money needs staff. A replica finds candidates, and each is checked as a whole. */
 import { type CardRefunder, payoutSettings } from "../../../features/orders/operation.ts";
+import {
+  isUnpaid,
+  needsStaff,
+  purchaseForApi,
+  type ShownPurchase,
+} from "../../../features/orders/shown-purchase.ts";
 import { present } from "../../../lib/assert.ts";
 import { readSettingValues } from "../../../lib/command-line/setting.ts";
 import { currentDigest } from "../../../market/money/order-payment.ts";
@@ -18,7 +24,6 @@ import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { limit, parameter, queryBoolean, queryInteger } from "../../http/schemas/url.ts";
 import { orderConditions, toOrderSelection } from "../orders/reading/order-conditions.ts";
 import { readPurchase, readSharers } from "../orders/reading/read-purchase.ts";
-import { purchaseForApi } from "./shown-purchase.ts";
 
 /** After this time, a page ends with the purchases found so far. */
 const pageTimeLimitMs = 1_000;
@@ -33,11 +38,7 @@ export const purchaseFilters = {
 };
 type Filter = ValuesOf<typeof purchaseFilters>;
 type Listing = Filter & { readonly cardRefunds: CardRefunder | undefined; readonly orShared: boolean };
-type ListedPurchase = ReturnType<typeof purchaseForApi> & { customer: string | undefined; placedAt: string };
-
-/** An order that the buyer has or may have to pay yet. */
-const isUnpaid = ({ unpaidMinor, unpaidUnknown }: ListedPurchase["payments"][number]): boolean =>
-  (unpaidMinor ?? unpaidUnknown) !== undefined;
+type ListedPurchase = ShownPurchase & { customer: string | undefined; placedAt: string };
 
 /**
  * Returns the order's purchase if the order is its newest candidate, so that a purchase is listed only once. A purchase
@@ -62,7 +63,7 @@ async function candidatePurchase(
   const { states } = purchase;
   if ((states.findLast(isCandidate) ?? states[0])?.order.number !== number) return undefined;
   const shown = purchaseForApi(purchase, await readSharers(reads, purchase), cardRefunds);
-  if (shown.need === undefined && !shown.payments.some(isUnpaid)) return undefined;
+  if (!needsStaff(shown)) return undefined;
   const first = present(states[0], "the first order").order;
   const debtor = shown.payments.findLastIndex(
     (each) => isUnpaid(each) || (each.paid === "unstated" && each.amountMinor > 0),

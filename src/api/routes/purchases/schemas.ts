@@ -1,6 +1,7 @@
 /** The requests and replies of the routes for purchases. */
 
 import { cardRefunders } from "../../../features/orders/operation.ts";
+import { needReasons } from "../../../features/orders/shown-purchase.ts";
 import { purchaseOrdersMax, sharersMax } from "../../../market/money/purchase.ts";
 import {
   bookedMethods,
@@ -24,16 +25,6 @@ import {
 import { orderChangeFields } from "../orders/fields/if-revision.ts";
 import { methodFields, movementField } from "../orders/fields/movement-fields.ts";
 import { balanceReply } from "../orders/fields/schemas.ts";
-
-export const needReasons = [
-  "failed",
-  "refused",
-  "shortfall",
-  ...payoutReasons,
-  "owed",
-  "noted",
-  "unconfirmed",
-] as const;
 
 const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";

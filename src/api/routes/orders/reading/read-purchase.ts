@@ -3,24 +3,17 @@ import type { OrderNumber } from "../../../../lib/units.ts";
 import { changesAsOf } from "../../../../market/changes/order-changes.ts";
 import { type Balance, balanceOf } from "../../../../market/money/balance.ts";
 import { refundSteps } from "../../../../market/money/order-amounts.ts";
-import {
-  currentReference,
-  namesPaymentSince,
-  referenceDigest,
-} from "../../../../market/money/order-payment.ts";
+import { namesPaymentSince, referenceDigest } from "../../../../market/money/order-payment.ts";
 import {
   collectPurchase,
+  formerReferencesOf,
   numbersOf,
   type PurchaseOrders,
+  referencesOf,
   sharersMax,
-  statesBeforeStatements,
 } from "../../../../market/money/purchase.ts";
 import type { OrderState } from "../../../../market/tables/rows.ts";
 import type { TableReads } from "../../../http/exports/table-reads.ts";
-
-export const referencesOf = (states: readonly OrderState[]): readonly string[] => [
-  ...new Set(states.flatMap((state) => currentReference(state) ?? [])),
-];
 
 /**
  * Leaves out what happened after the reads began, so that orders that are read one by one show the same moment.
@@ -45,9 +38,8 @@ export async function withBlockedPayments(
   purchase: PurchaseOrders,
 ): Promise<PurchaseOrders> {
   const { states } = purchase;
-  const [current, blockedPayments] = [referencesOf(states), [] as number[]];
-  for (const id of referencesOf(statesBeforeStatements(states).flat())) {
-    if (current.includes(id)) continue;
+  const blockedPayments: number[] = [];
+  for (const id of formerReferencesOf(states)) {
     const firstRefund = Math.min(...states.flatMap((state) => refundSteps(state)[0]?.position ?? []));
     const sharers = await readSharers(reads, purchase, [id], firstRefund);
     if (sharers.length > 0) blockedPayments.push(referenceDigest(id));

@@ -1,10 +1,9 @@
 /** Works out a purchase's figures for the API, and whether it needs staff. Undefined fields are not serialized. */
 
-import type { CardRefunder } from "../../../features/orders/operation.ts";
-import { payoutNote } from "../../../market/changes/shown-order.ts";
-import { sum } from "../../../market/money/allocation/line-shares.ts";
-import { balanceOf, providerRefundedAmount, unpaidByOrder } from "../../../market/money/balance.ts";
-import { refundSteps } from "../../../market/money/order-amounts.ts";
+import { payoutNote } from "../../market/changes/shown-order.ts";
+import { sum } from "../../market/money/allocation/line-shares.ts";
+import { balanceOf, providerRefundedAmount, unpaidByOrder } from "../../market/money/balance.ts";
+import { refundSteps } from "../../market/money/order-amounts.ts";
 import {
   currentReference,
   droppedSharerOf,
@@ -12,14 +11,14 @@ import {
   paymentAmount,
   paymentByMovements,
   paymentWay,
-} from "../../../market/money/order-payment.ts";
+} from "../../market/money/order-payment.ts";
 import {
   confirmedAmount,
   newlyPayableAmount,
   payableAmount,
   providerBalance,
   wasEverPayable,
-} from "../../../market/money/payable.ts";
+} from "../../market/money/payable.ts";
 import {
   lastMoneyChange,
   lastSettlementByHand,
@@ -29,13 +28,23 @@ import {
   type PurchaseOrders,
   parentOf,
   purchaseVersion,
+  referencesOf,
   sharersMax,
   statesBeforeStatements,
-} from "../../../market/money/purchase.ts";
-import { eventsOfKind } from "../../../market/tables/order-events.ts";
-import type { OrderState } from "../../../market/tables/rows.ts";
-import { referencesOf } from "../orders/reading/read-purchase.ts";
-import type { needReasons } from "./schemas.ts";
+} from "../../market/money/purchase.ts";
+import { eventsOfKind, payoutReasons } from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import type { CardRefunder } from "./operation.ts";
+
+export const needReasons = [
+  "failed",
+  "refused",
+  "shortfall",
+  ...payoutReasons,
+  "owed",
+  "noted",
+  "unconfirmed",
+] as const;
 
 /** The references before each correction that may have followed or overtaken a transfer. */
 export const referencesBeforeCorrections = (states: readonly OrderState[]): readonly string[] => [
@@ -197,3 +206,12 @@ export function purchaseForApi(
   const figures = figuresOf(purchase, sharedWith);
   return { ...figures, cardRefunds, need: needOf(figures, purchase.states) };
 }
+
+export type ShownPurchase = ReturnType<typeof purchaseForApi>;
+
+/** An order that the buyer has or may have to pay yet. */
+export const isUnpaid = ({ unpaidMinor, unpaidUnknown }: ShownPurchase["payments"][number]): boolean =>
+  (unpaidMinor ?? unpaidUnknown) !== undefined;
+
+export const needsStaff = ({ need, payments }: ShownPurchase): boolean =>
+  need !== undefined || payments.some(isUnpaid);
