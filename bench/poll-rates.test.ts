@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { readSection } from "../src/ui/manual/read-section.test-support.ts";
 import { calculatePollRates } from "./poll-rates.ts";
 
 const toTwoDigits = (n: number): number => Number(n.toPrecision(2));
 
 test("the manual's sizing table follows from the market's pacing", () => {
-  const page = readFileSync(new URL("../docs/reference/sales.md", import.meta.url), "utf8");
+  const page = readSection("docs/build/waiting-room.md#exact-rules");
   const rows = (page.match(/^\| [\d,]+ \| \d+ \|.*/gm) ?? []).map((row) =>
     (row.replaceAll(",", "").match(/\d+/g) ?? []).map(Number),
   );

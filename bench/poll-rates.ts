@@ -1,6 +1,6 @@
 /**
  * Calculates how often a crowd polls, by running the leader's and the front-ends' own pacing on a queue that keeps its
- * length. The sizing table in docs/reference/sales.md comes from here.
+ * length. The sizing table in docs/build/waiting-room.md#exact-rules comes from here.
  */
 import { pauseBeforeOpening, pauseInQueue } from "../src/api/services/waiting-room/pauses.ts";
 import { sales } from "../src/app/features.ts";

@@ -1,4 +1,4 @@
-# The published system Pygmy, with one container for each server and one for the client (docs/reference/containers.md).
+# The published system Pygmy, with one container for each server and one for the client (docs/operate/containers.md#exact-rules).
 # UNSAFE, for teaching: this protocol oversells and loses orders, and anyone who reaches a server may change the stock.
 #
 #     docker build --file deploy/Containerfile --tag bazaar .

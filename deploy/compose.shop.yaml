@@ -1,4 +1,4 @@
-# A market on one machine in which strangers can only read items (docs/containers.md):
+# A market on one machine in which strangers can only read items (docs/operate/containers.md):
 #
 #     export SHOP_ORIGIN=https://shop.example
 #     docker volume create bazaar-shop-archive
@@ -7,7 +7,7 @@
 #
 # The last command prints the key for your shop's server.
 #
-# Keys and tokens travel in a header, so the port is published only to this machine: put a proxy with TLS before it (docs/tls.md).
+# Keys and tokens travel in a header, so the port is published only to this machine: put a proxy with TLS before it (docs/operate/https-and-proxies.md).
 # Connections from this machine reach the container from the network's gateway, so that is the address of the trusted proxy.
 
 name: bazaar-shop

@@ -1,4 +1,4 @@
-# Three hosts of one market with three etcd members, on one machine. docs/containers.md says how to make the secrets, the
+# Three hosts of one market with three etcd members, on one machine. docs/operate/containers.md says how to make the secrets, the
 # certificate and the archive's volume, and then:
 #
 #     docker compose --file deploy/compose.yaml up --detach

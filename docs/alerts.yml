@@ -1,4 +1,4 @@
-# Alerts for Prometheus; reference/monitoring.md says what to do about each.
+# Alerts for Prometheus; docs/operate/monitoring.md#alerts says what to do about each.
 groups:
   - name: bazaar
     rules:

@@ -59,7 +59,7 @@ writeFileSync(
 );
 for (const name of ["LICENSE", "NOTICE"]) cpSync(join(root, name), join(clientPackageDirectory, name));
 // Use the client guide as the package's README, but strip its links to other pages, which the package does not contain.
-const clientGuide = readFileSync(join(root, "docs/client.md"), "utf8");
+const clientGuide = readFileSync(join(root, "docs/build/client.md"), "utf8");
 writeFileSync(
   join(clientPackageDirectory, "README.md"),
   clientGuide.replace(/\[([^[\]]+)\]\([\w./-]+\.md(#[\w-]+)?\)/g, "$1"),

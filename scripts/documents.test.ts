@@ -4,16 +4,17 @@
  */
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname, join, matchesGlob, relative } from "node:path";
+import { basename, dirname, join, matchesGlob, relative } from "node:path";
 import { test } from "node:test";
 import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
+import { readSection } from "../src/ui/manual/read-section.test-support.ts";
 import { root } from "./check.ts";
 
 const markdownPaths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
 const readRepositoryFile = (path: string): string => readFileSync(join(root, path), "utf8");
 const stripCodeBlocks = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
 
-/** The anchors that GitHub gives to a document's headings, and the aliases that are written as `<a id="…"></a>`. */
+/** The anchors that GitHub gives to a document's headings. */
 function anchorsOf(path: string): ReadonlySet<string> {
   const text = stripCodeBlocks(readRepositoryFile(path));
   const headings = Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading = ""]) =>
@@ -22,13 +23,12 @@ function anchorsOf(path: string): ReadonlySet<string> {
       .replace(/[^\p{L}\p{N}\s_-]/gu, "")
       .replaceAll(" ", "-"),
   );
-  const aliases = Array.from(text.matchAll(/<a id="([\w-]+)"><\/a>/g), ([, id = ""]) => id);
-  return new Set([...headings, ...aliases]);
+  return new Set(headings);
 }
 
 const anchorsByPage = new Map(markdownPaths.map((path) => [path, anchorsOf(path)]));
 
-/** Whether an address such as `docs/api.md#errors`, which starts at the repository's root, leads somewhere. */
+/** Whether an address such as `docs/build/api.md#errors`, which starts at the repository's root, leads somewhere. */
 function addressExists(address: string): boolean {
   const [path = "", anchor] = address.split("#");
   return anchor === undefined ? existsSync(join(root, path)) : anchorsByPage.get(path)?.has(anchor) === true;
@@ -45,7 +45,7 @@ const links = [...markdownPaths, "published/README.md"].flatMap((page) =>
   ),
 );
 
-test("every link in the docs points to an existing file, and every anchor to an existing heading or alias", () => {
+test("every link in the docs points to an existing file, and every anchor to an existing heading", () => {
   assert(links.length > 100);
   assert.deepEqual(
     links.filter(({ address }) => !addressExists(address)),
@@ -111,13 +111,18 @@ test("every page and anchor that a message, a comment or a configuration file na
 });
 
 test("the manual's table of contents lists every Markdown page exactly once", () => {
-  const listed = parseContents(readRepositoryFile(contentsPath)).flatMap(({ entries }) =>
-    entries.map(({ path }) => path),
-  );
+  const listed = parseContents(readRepositoryFile).flatMap(({ entries }) => entries.map(({ path }) => path));
   assert.deepEqual(
     [contentsPath, ...listed.filter((path) => path.endsWith(".md"))].sort(),
     markdownPaths.toSorted(),
   );
+});
+
+test("each page in a folder is named with words of its title", () => {
+  for (const path of globSync("docs/*/*.md", { cwd: root }).filter((each) => !each.endsWith("README.md"))) {
+    const title = readRepositoryFile(path).split("\n", 1).join().toLowerCase().split(/\W+/);
+    for (const word of basename(path, ".md").split("-")) assert(title.includes(word), `${path}: ${word}`);
+  }
 });
 
 test("every repository path that the docs mention exists", () => {
@@ -149,10 +154,10 @@ test("every button, field and screen that the office's guides name in bold is a 
     .join("");
   const labels = new Set(source.split(/["`<>{}$:]/).map((text) => text.trim()));
   const labelsFromExampleData = ["Mug", "Shirt", "Ship Qty: 6 units"];
-  const office = parseContents(readRepositoryFile(contentsPath)).find(({ title }) => title === "Office");
+  const office = parseContents(readRepositoryFile).find(({ title }) => title === "Office");
   const names = (office?.entries ?? [])
     .flatMap(({ path }) =>
-      Array.from(readRepositoryFile(path).matchAll(/\*\*(.+?)\*\*/g), ([, name = ""]) => ({ path, name })),
+      Array.from(readSection(path).matchAll(/\*\*(.+?)\*\*/g), ([, name = ""]) => ({ path, name })),
     )
     // A sentence or a long phrase in bold is a warning.
     .filter(({ name }) => !/[.:]$/.test(name) && name.split(" ").length <= 6);

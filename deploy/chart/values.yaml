@@ -1,4 +1,4 @@
-# docs/reference/containers.md shows how to install, upgrade and recover.
+# docs/operate/containers.md#exact-rules shows how to install, upgrade and recover.
 
 # Objects have the release's name, or RELEASE-bazaar in a subchart. `nameOverride` gives RELEASE-NAME, and `fullnameOverride` any name.
 # Do not rename an installed release: its pods would get empty volumes.

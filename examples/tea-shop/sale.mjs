@@ -1,7 +1,7 @@
 /**
- * 200 buyers compete for the 150 units of Golden Needle in the shop of docs/own-shop.md. Some pay, some change their
+ * 200 buyers compete for the 150 units of Golden Needle in the shop of docs/build/own-shop.md. Some pay, some change their
  * minds, and some just leave. Copy this into the shop's folder, and run it with `CHECKOUT_KEY` at a restored copy of the
- * market (docs/rehearsal.md). The sum that it prints stays the same if the leader is killed meanwhile.
+ * market (docs/build/rehearse-a-sale.md). The sum that it prints stays the same if the leader is killed meanwhile.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { BazaarClient, signBuyerToken } from "bazaar";

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { type FakeAnswer, type SeenRequest, startFakeHttp } from "../../src/client/fake-http.test-support.ts";
 import { FakeMarket } from "../../src/client/fake-market.test-support.ts";
 import { startFakeService } from "../../src/client/fake-service.test-support.ts";
+import { readSection } from "../../src/ui/manual/read-section.test-support.ts";
 import { verifyHistory } from "../check/main.ts";
 import { bazaar } from "../harness/processes.ts";
 import { resolveDialect } from "../shopper/dialects/all.ts";
@@ -14,7 +15,7 @@ import { startShop } from "../shopper/main.ts";
 import { shopExitCode } from "../shopper/report.ts";
 import { chooseDialect } from "./dialect-choice.ts";
 
-const guide = readFileSync(new URL("../../docs/course/your-own-server.md", import.meta.url), "utf8");
+const guide = readSection("docs/course/your-own-server.md#check-your-own-server");
 const [example, errors] = [...guide.matchAll(/```json\n(.*?)```/gs)].map(([, json = ""]) => JSON.parse(json));
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-mapping-"));

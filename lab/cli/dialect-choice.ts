@@ -17,7 +17,7 @@ const maxMappingFileBytes = 64 * 1024;
 const maxListedProblems = 20;
 
 export const mappingAdvice =
-  "docs/course/your-own-server.md shows how to describe a server's API for --dialect FILE.";
+  "docs/course/your-own-server.md#check-your-own-server shows how to describe a server's API for --dialect FILE.";
 
 async function readMappingFile(path: string): Promise<string> {
   const bytes = await buffer(createReadStream(path, { end: maxMappingFileBytes })).catch((error: Error) => {

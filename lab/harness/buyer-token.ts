@@ -1,5 +1,5 @@
 /**
- * Signs and verifies buyers' tokens (docs/reference/access.md). Load generators sign them, and the benchmark's comparison servers
+ * Signs and verifies buyers' tokens (docs/build/access.md#exact-rules). Load generators sign them, and the benchmark's comparison servers
  * verify them. This uses `node:crypto` directly, which is several times as fast as a library based on Web Crypto.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";

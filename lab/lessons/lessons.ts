@@ -22,7 +22,7 @@ const retryLookBackMs = 10 * 60_000;
 export const lessons: readonly Lesson[] = [
   {
     title: "Everything dies",
-    page: "1-durable.md",
+    page: "1-everything-dies.md",
     steps: ({ at, outcome }, { events, cluster }) => {
       const replicas = replicaNames(cluster);
       const kills = events.allAfter(at, "process-killed");
@@ -47,7 +47,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "The same order, 21 times",
-    page: "2-exactly-once.md",
+    page: "2-same-order.md",
     steps: ({ at, id }, { events, requests }) => {
       const killed = events.nextLeaderKill(at);
       const again = requestsAfter(killed, requests).filter((each) => each.id === id);
@@ -67,7 +67,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "Ten seats, 31 buyers",
-    page: "3-one-log.md",
+    page: "3-ten-seats.md",
     steps: ({ at, item }, { events, requests }) => {
       const killed = events.nextLeaderKill(at);
       const requested = requests.filter((each) => each.item === item && each.outcome.kind !== "refused");
@@ -93,7 +93,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "A front-end oversleeps",
-    page: "4-coherent.md",
+    page: "4-front-end-oversleeps.md",
     steps: ({ at }, { events, cluster }) => {
       const frontends = cluster.processes.filter(({ role }) => role === "frontend");
       const paused = events.lastBefore(at, "process-paused", ({ process }) =>
@@ -121,7 +121,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "The leader dies",
-    page: "5-available.md",
+    page: "5-leader-dies.md",
     steps: ({ at }, { events, requests }) => {
       const killed = events.nextLeaderKill(at);
       const election = events.nextElection(killed?.at);
@@ -151,7 +151,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "A leader whom nobody hears",
-    page: "6-partitioned.md",
+    page: "6-leader-whom-nobody-hears.md",
     steps: ({ at }, { events }) => {
       const election = events.electionBefore(at);
       const cut = events.lastBefore(at, "link-cut", ({ at: cutAt, process, event: { peer } }) => {
@@ -190,7 +190,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "No, and I do not know",
-    page: "7-honest.md",
+    page: "7-i-do-not-know.md",
     steps: ({ at, id }, { events, requests }) => {
       const unknown = events.firstAfter(
         at - retryLookBackMs,
@@ -220,7 +220,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     title: "A disk is gone",
-    page: "8-identical.md",
+    page: "8-disk-is-gone.md",
     steps: ({ at }, { events, cluster }) => {
       const lost = events.firstAfter(at, "recovery-started", ({ event }) => event.what === "log");
       const name = lost?.process;

@@ -35,25 +35,30 @@ const cluster = {
 
 /** For each lesson, the minimal sequence that completes it. Each sequence begins after order-3 was elected in term 1. */
 const completingScenarios: Readonly<Record<string, Scenario>> = {
-  "1-durable.md": [placedRequest(0), ...replicas.map(killedEvent), electedEvent("order-2", 2)],
-  "2-exactly-once.md": [placedRequest(0), killedEvent("order-3"), repeatedRequest],
-  "3-one-log.md": [placedRequest(0), killedEvent("order-3"), { outcome: { kind: "sold-out" } }],
-  "4-coherent.md": [
+  "1-everything-dies.md": [placedRequest(0), ...replicas.map(killedEvent), electedEvent("order-2", 2)],
+  "2-same-order.md": [placedRequest(0), killedEvent("order-3"), repeatedRequest],
+  "3-ten-seats.md": [placedRequest(0), killedEvent("order-3"), { outcome: { kind: "sold-out" } }],
+  "4-front-end-oversleeps.md": [
     ["frontend-1", { kind: "process-paused" }],
     placedRequest(0),
     ["frontend-1", { kind: "process-resumed" }],
     ["order-3", { kind: "lease-granted", holder: "frontend-1", session: 4 }],
   ],
-  "5-available.md": [placedRequest(0), killedEvent("order-3"), electedEvent("order-2", 2), placedRequest(1)],
-  "6-partitioned.md": [
+  "5-leader-dies.md": [
+    placedRequest(0),
+    killedEvent("order-3"),
+    electedEvent("order-2", 2),
+    placedRequest(1),
+  ],
+  "6-leader-whom-nobody-hears.md": [
     ["order-3", { kind: "link-cut", peer: "order-1", oneWay: false }],
     electedEvent("order-2", 2),
     placedRequest(0),
     ["order-3", { kind: "links-healed" }],
     ["order-3", { kind: "state-changed", state: "follower", term: 2, leader: 2 }],
   ],
-  "7-honest.md": [placedRequest(0), ordersFailedEvent(0, 1), repeatedRequest, ordersFailedEvent(1, 0)],
-  "8-identical.md": [
+  "7-i-do-not-know.md": [placedRequest(0), ordersFailedEvent(0, 1), repeatedRequest, ordersFailedEvent(1, 0)],
+  "8-disk-is-gone.md": [
     placedRequest(0),
     ["order-1", { kind: "recovery-started", what: "log", reason: "it is gone" }],
     ["order-1", { kind: "recovery-finished", what: "log" }],
@@ -85,7 +90,7 @@ for (const lesson of lessons) {
   describe(lesson.title, () => {
     test("a lesson counts as complete after all of its steps, at any pace, and as incomplete if any one step is missing", () => {
       assert.ok(isLessonDone(lesson, story));
-      if (lesson.page !== "1-durable.md") assert.ok(isLessonDone(lesson, story, 60_000));
+      if (lesson.page !== "1-everything-dies.md") assert.ok(isLessonDone(lesson, story, 60_000));
       for (const i of story.keys())
         assert.ok(!isLessonDone(lesson, story.toSpliced(i, 1)), `without part ${i}`);
     });

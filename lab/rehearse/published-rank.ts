@@ -1,6 +1,6 @@
 /**
  * Recomputes a buyer's rank in the waiting room from the sale's published seed, by the public recipe in
- * docs/reference/sales.md. It shares no code with the market.
+ * docs/build/waiting-room.md#exact-rules. It shares no code with the market.
  */
 import { createHmac, hash } from "node:crypto";
 

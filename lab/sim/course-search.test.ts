@@ -59,7 +59,7 @@ test("the published course's replication protocol loses no stock under the crash
   assert.equal(assumed.histories, options.seeds);
   // When a leader dies just before answering, the front-end resends the order. That can cause either of two violations:
   // "doubled" or "refused but placed". The race for a last copy needs no crash. With one, it may show only as a
-  // negative stock (docs/course/published-protocol.md).
+  // negative stock (docs/course/published-protocols.md).
   const allowed = ["refused but placed", "oversold", "negative stock"];
   assert.deepEqual(
     Object.keys(assumed.counts).filter((kind) => !allowed.includes(kind)),

@@ -4,7 +4,7 @@
  */
 import type { MutantTable } from "./mutant.ts";
 
-/** The traps of a failover (record-roster.ts, and docs/design/failover.md). */
+/** The traps of a failover (record-roster.ts, and docs/internals/failover.md). */
 const failoverMutants: MutantTable = {
   "hint-ends-leases": {
     rule: "a closed connection ends no lease of the leader",

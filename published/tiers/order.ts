@@ -3,7 +3,7 @@
  * appends the order to its own file. A leader then sends the order to each follower, and waits for their answers.
  * Asterix assumes that a leader does not die between these steps. If it does, nothing repairs the partial result.
  *
- * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
+ * UNSAFE on purpose: docs/course/published-protocols.md describes the faults.
  */
 
 import { within } from "../../src/lib/waiting.ts";

@@ -19,7 +19,7 @@ export async function assertHistoryAccepted(client: RecordingClient): Promise<vo
 /**
  * Asserts that the checkers reject the history, and that the smallest rejected sub-history consists of exactly the
  * `needed` operations, ordered by start time. "order buy 4 by 1" means that client 1 bought four units. If the
- * environment variable PICTURES is set, it prints the diagrams of docs/course/published-protocol.md.
+ * environment variable PICTURES is set, it prints the diagrams of docs/course/published-protocols.md.
  */
 export async function assertHistoryRejected(
   client: RecordingClient,

@@ -1,6 +1,6 @@
 /**
  * Five minimal scenarios, each of which shows one fault of the course assignment's protocol. Each records a history
- * that no correct service could produce. docs/course/published-protocol.md explains the same histories.
+ * that no correct service could produce. docs/course/published-protocols.md explains the same histories.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -35,10 +35,10 @@ function headline(evidence: Evidence): readonly string[] {
     findRow(gapRows(evidence), { market: "loaded", fault: "leader killed", system }).p50;
   const [redis, postgres] = ["Redis, 3 copies", "PostgreSQL, 2 copies"];
   const bullets = [
-    `[A killed leader](docs/measurements.md#failover) pauses orders for ${gap("this checkout")} ms under load (the median). In the same run, three etcd members with default settings paused for ${gap("etcd, 3 members")} ms.`,
-    `[Checkouts of one item](docs/measurements.md#results), each stored three times, have ${ratio("checkouts", redis)} times the rate of Redis with a Lua script, \`appendfsync always\` and three copies, and ${ratio("checkouts", postgres)} times that of PostgreSQL with a synchronous standby.`,
+    `[A killed leader](docs/reference/measurements.md#failover) pauses orders for ${gap("this checkout")} ms under load (the median). In the same run, three etcd members with default settings paused for ${gap("etcd, 3 members")} ms.`,
+    `[Checkouts of one item](docs/reference/measurements.md#results), each stored three times, have ${ratio("checkouts", redis)} times the rate of Redis with a Lua script, \`appendfsync always\` and three copies, and ${ratio("checkouts", postgres)} times that of PostgreSQL with a synchronous standby.`,
     `Plain orders have ${ratio("orders", redis)} times the rate of that Redis, and ${ratio("orders", postgres)} times that of that PostgreSQL.`,
-    `[A sale of a million checkouts](docs/measurements.md#a-long-sale) took ${peakMiB(evidence)} MiB of memory at its peak, for all processes together.`,
+    `[A sale of a million checkouts](docs/reference/measurements.md#a-long-sale) took ${peakMiB(evidence)} MiB of memory at its peak, for all processes together.`,
   ];
   const list = bullets.map((bullet) => `- ${bullet}`).join("\n");
   return [list, caption(evidence, ["failover", "peers", "long-sale"])];
@@ -168,7 +168,8 @@ function testRuns(evidence: Evidence): readonly string[] {
 /** `scripts/plots.ts` has printed the findings and the links to their plots as Markdown. */
 const experiments = (evidence: Evidence): readonly string[] => [
   caption(evidence, ["experiments"]),
-  evidence("experiments").output.join("\n"),
+  // The output names its pictures by their paths from docs/.
+  evidence("experiments").output.join("\n").replaceAll("](plots/", "](../plots/"),
 ];
 
 /** The paragraphs of each block, by the page that has the block, and by the name in its marker. */
@@ -176,7 +177,7 @@ export const blocksByPage: Readonly<
   Record<string, Readonly<Record<string, (evidence: Evidence) => readonly string[]>>>
 > = {
   "README.md": { headline },
-  "docs/measurements.md": {
+  "docs/reference/measurements.md": {
     peers,
     failover,
     "failover-phases": failoverPhases,
@@ -184,6 +185,6 @@ export const blocksByPage: Readonly<
     "long-sale": longSale,
     aged,
   },
-  "docs/design/testing.md": { "test-runs": testRuns },
-  "docs/published-systems.md": { experiments },
+  "docs/internals/testing.md": { "test-runs": testRuns },
+  "docs/course/published-systems.md": { experiments },
 };

@@ -31,7 +31,8 @@ test("a new result changes both the measurements and the README's headline", () 
       output: result.output.map((line) => line.replace(/^(peak memory: )\S+/, "$1 7,777")),
     };
   });
-  for (const path of ["README.md", "docs/measurements.md"]) assert.match(pages.get(path) ?? "", /7,777 MiB/);
+  for (const path of ["README.md", "docs/reference/measurements.md"])
+    assert.match(pages.get(path) ?? "", /7,777 MiB/);
 });
 
 test("a printed table is read cell by cell, and a figure that a run did not print is an error", () => {

@@ -89,7 +89,7 @@ function describeContent(
   ];
 }
 
-/** Query parameters that many read routes accept. docs/api.md explains them once, so the routes only link there. */
+/** Query parameters that many read routes accept. docs/build/api.md explains them once, so the routes only link there. */
 const freshnessParameters = ["consistency", "atLeast"];
 
 /** Whether to list this error reason under each route that returns it. Errors that any request may get are left out. */
@@ -165,7 +165,7 @@ function describeRequest(
     toMarkdown(summary),
     ...accessAndExample,
     own.length < query.length
-      ? "With the parameters `consistency` and `atLeast`, you can choose [how fresh the reply must be](../api.md#how-fresh-is-a-read)."
+      ? "With the parameters `consistency` and `atLeast`, you can choose [how fresh the reply must be](../build/api.md#how-fresh-is-a-read)."
       : "",
     ...parameterTable(linkToRoute(name), "This request", own.map(rowOfParameter)),
     ...(requestBody ? describeContent(name, "Body", requestBody.content, fieldTable) : []),
@@ -178,9 +178,9 @@ function requestsPage(fieldTable: TableWriter): MarkdownBlocks {
   const parameterTable = createTableWriter(["parameter", "type", "meaning"]);
   return [
     "# Requests",
-    "This page lists every request. [HTTP API](../api.md) has the rules that they share. Send bodies with `Content-Type: application/json`. A JSON reply has its result in `data`.",
+    "This page lists every request. [HTTP API](../build/api.md) has the rules that they share. Send bodies with `Content-Type: application/json`. A JSON reply has its result in `data`.",
     "A field with `?` may be absent, and [Objects](objects.md) explains the types. Errors that any request may get, such as `malformed`, are not listed under the individual requests.",
-    "Send your key as `Authorization: Bearer SECRET`. A market's *access* is `open`, `shop` or `private`, and decides what callers may do without a key. `bazaar init` chooses `shop`, so in such a market you can ignore what this page says about `open`. [Access](../access.md) explains keys, scopes and buyers' tokens.",
+    "Send your key as `Authorization: Bearer SECRET`. A market's *access* is `open`, `shop` or `private`, and decides what callers may do without a key. `bazaar init` chooses `shop`, so in such a market you can ignore what this page says about `open`. [Access](../build/access.md) explains keys, scopes and buyers' tokens.",
     "The examples were recorded from a shop that `bazaar init` created, with an `admin` key. Your market's paths may have a different word in place of `items`, such as `stocks`. In the examples, `…` replaces values that differ from run to run, and the rest of a long list.",
     ...[...Map.groupBy(requests, ({ operation }) => operation["x-topic"])].flatMap(([topic, ofTopic]) => [
       `## ${topic}`,
@@ -220,7 +220,7 @@ function describeChanges(fieldTable: TableWriter): MarkdownBlocks {
   const table = (subject: string, rows: readonly Row[]): MarkdownBlocks =>
     fieldTable(describeType({ $ref: "Change" }), subject, withMeanings("Change", rows));
   return [
-    "Every change in [the feed](../api.md#following-changes) has these fields:",
+    "Every change in [the feed](../build/api.md#following-changes) has these fields:",
     ...table(
       "Every change",
       (all[0] ?? []).filter((row) => isCommon(row) && !isKind(row)),
@@ -295,7 +295,7 @@ function errorsPage(): MarkdownBlocks {
   );
   return [
     "# Errors",
-    "Every error has the fields `code` (its HTTP status), `reason` and `message`. Some errors have further fields, which the table names. [HTTP API](../api.md#errors) has an example, and says after which errors a request may have taken effect.",
+    "Every error has the fields `code` (its HTTP status), `reason` and `message`. Some errors have further fields, which the table names. [HTTP API](../build/api.md#errors) has an example, and says after which errors a request may have taken effect.",
     markdownTable(
       ["status", "reason", "meaning"],
       sorted.map(({ status, reason, meaning, facts = {} }) => {

@@ -105,9 +105,9 @@ export function clientPage(): MarkdownBlocks {
     );
   return [
     "# Client methods",
-    "This page lists the options, methods and functions of the [client library](../client.md). You may leave out an argument or option that is marked with `?`.",
+    "This page lists the options, methods and functions of the [client library](../build/client.md). You may leave out an argument or option that is marked with `?`.",
     "Most methods link to the request that they send. That link shows who may call the method, the fields that you can pass, and an example. An argument named `wish` is the request's body.",
-    "The argument `key` is an [idempotency key](../retries.md), which the client generates if you pass none. [Rules for clients](client-rules.md) explains refusals, the fields that results share, and the errors that a method throws.",
+    "The argument `key` is an [idempotency key](../build/retries.md), which the client generates if you pass none. [Rules for clients](../build/client.md#exact-rules) explains refusals, the fields that results share, and the errors that a method throws.",
     "## Options",
     "Pass these options to `new BazaarClient(options)`.",
     optionsTable("ClientOptions"),

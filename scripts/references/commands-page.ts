@@ -36,15 +36,15 @@ function flagRow([name, flag]: [string, Flag]): readonly string[] {
 
 /** The guides that say all that a subcommand's notes do. The reference links to them instead of repeating the notes. */
 const guides: Readonly<Record<string, string>> = {
-  up: "docs/configuration.md",
-  console: "docs/console.md",
-  sale: "docs/waiting-room.md",
-  rehearse: "docs/rehearsal.md",
-  key: "docs/access.md",
-  access: "docs/access.md",
-  webhook: "docs/webhooks.md",
-  "forget-customer": "docs/erasure.md",
-  lesson: "docs/course/README.md",
+  up: "docs/reference/configuration.md",
+  console: "docs/operate/console.md",
+  sale: "docs/build/waiting-room.md",
+  rehearse: "docs/build/rehearse-a-sale.md",
+  key: "docs/build/access.md",
+  access: "docs/build/access.md",
+  webhook: "docs/build/webhooks.md",
+  "forget-customer": "docs/office/erase-a-customer.md",
+  lesson: "docs/course/lessons.md",
 };
 
 const linkTo = (name: string): string => `[${inlineCode(name)}](#${name})`;
@@ -62,7 +62,7 @@ export function commandsPage(): MarkdownBlocks {
   };
   return [
     "# Commands and flags",
-    "`bazaar --help` and `bazaar COMMAND --help` print the commands and flags of this page in your terminal. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
+    "`bazaar --help` and `bazaar COMMAND --help` print the commands and flags of this page in your terminal. [Command line](../operate/command-line.md) says how to run commands, and explains their exit codes and output.",
     Object.entries(subcommandGroups)
       .map(([heading, names]) => `- **${heading}:** ${names.split(" ").map(linkTo).join(", ")}`)
       .join("\n"),

@@ -82,22 +82,22 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       "400; 422 if adding to stored metadata exceeds the limit",
     ],
     [
-      "[parts](stock.md#parts-of-an-order) (such as lines) of an order or hold",
+      "[parts](../build/stock.md#parts-of-an-order) (such as lines) of an order or hold",
       requestLimits.partsPerOrder,
       422,
     ],
     [
-      "[parts](stock.md#parts-of-an-order) (lines and bundle components) of an order's returns",
+      "[parts](../build/stock.md#parts-of-an-order) (lines and bundle components) of an order's returns",
       requestLimits.returnedPartsPerOrder,
       "422, unless the request returns all remaining units",
     ],
     [
-      "[parts](stock.md#parts-of-an-order) (lines and bundle components) that an order's fulfillments list, plus those that their cancellations list",
+      "[parts](../build/stock.md#parts-of-an-order) (lines and bundle components) that an order's fulfillments list, plus those that their cancellations list",
       requestLimits.shippedPartsPerOrder,
       "409, unless the request ships all remaining units",
     ],
     [
-      "older orders that wait for a short shelf, if the [pick list](shipping.md#ship-from-several-locations) sends a parcel's units elsewhere",
+      "older orders that wait for a short shelf, if the [pick list](../office/shipping.md#ship-from-several-locations) sends a parcel's units elsewhere",
       requestLimits.ordersAhead,
       "409, unless the parcel has `location` or `parts`",
     ],
@@ -107,7 +107,11 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       409,
     ],
     ["orders of a batch", requestLimits.ordersPerBatch, 400],
-    ["[parts](stock.md#parts-of-an-order) of a batch", formatWorkLimitAsStockParts(batchLimits.work), 413],
+    [
+      "[parts](../build/stock.md#parts-of-an-order) of a batch",
+      formatWorkLimitAsStockParts(batchLimits.work),
+      413,
+    ],
     [
       "duration of a hold",
       `${formatDays(holdRequestLimits.ticksByDefault)}; ${formatDays(holdRequestLimits.ticksMax)} with \`--longest-hold\`; ${buyerHoldSecondsMax} s with a buyer's token`,
@@ -115,11 +119,15 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ],
     ["different items for which `--seconds-per-item` tracks one buyer's holds", itemsPerBuyerMax, 429],
     ["payments that Bazaar has refused for one hold", refusedPaymentsMax, 409],
-    ["[parts](stock.md#parts-of-an-order) of all active holds", latestHoldRules.activeHoldLinesMax, 409],
     [
-      "[parts](stock.md#parts-of-an-order) (lines and bundle components) of ended holds in memory",
+      "[parts](../build/stock.md#parts-of-an-order) of all active holds",
+      latestHoldRules.activeHoldLinesMax,
+      409,
+    ],
+    [
+      "[parts](../build/stock.md#parts-of-an-order) (lines and bundle components) of ended holds in memory",
       `${formatNumber(latestHoldRules.endedHoldLinesMax)}; each hold stays for at most ${formatDays(latestHoldRules.endedHoldTicks)}`,
-      "older holds are [only on disk](checkout.md#late-payments)",
+      "older holds are [only on disk](../build/holds.md#late-payments)",
     ],
   ],
   "Sales and waiting lists": [
@@ -204,7 +212,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
   ],
   "Each front-end": [
     [
-      "[connections](operations.md#connections)",
+      "[connections](../operate/deploy.md#connections)",
       `${formatNumber(httpLimits.connections)}, or fewer under a low \`ulimit -n\``,
       "an idle connection is closed to make room; if none can be, the new connection gets 503 or is closed",
     ],
@@ -219,7 +227,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
       429,
     ],
     [
-      "[parts](stock.md#parts-of-an-order) of batches in progress",
+      "[parts](../build/stock.md#parts-of-an-order) of batches in progress",
       formatWorkLimitAsStockParts(batchLimits.admittedWork),
       "429 for further batches",
     ],
@@ -232,7 +240,7 @@ const limitsByTopic: Readonly<Record<string, readonly Limit[]>> = {
     ["exports in progress", exportLimits.concurrent, 503],
     ["readers of the change feed", changeFeedLimits.concurrent, 503],
     [
-      "watching [live stock](../live-stock.md)",
+      "watching [live stock](../build/live-stock.md)",
       `${formatNumber(liveLimits.streams)} different items and products; watchers may use ${liveLimits.connectionShare * 100} % of the limit on connections`,
       503,
     ],
@@ -249,7 +257,7 @@ const formatCell = (cell: number | string): string => (typeof cell === "number" 
 
 export const limitsPage = (): MarkdownBlocks => [
   "# Limits",
-  "The last column of each table says what happens when a limit is exceeded. A number there is the HTTP status with which Bazaar refuses the request. [Objects](objects.md) has the range of each field, and [Access](../access.md#limits) the limits that you set for buyers.",
+  "The last column of each table says what happens when a limit is exceeded. A number there is the HTTP status with which Bazaar refuses the request. [Objects](objects.md) has the range of each field, and [Access](../build/access.md#what-can-go-wrong) the limits that you set for buyers.",
   ...Object.entries(limitsByTopic).flatMap(([topic, limits]) => [
     `## ${topic}`,
     markdownTable(

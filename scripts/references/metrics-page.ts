@@ -33,7 +33,7 @@ export function metricsPage(): MarkdownBlocks {
   const families: MetricFamilies = { ...metricFamilies, ...featureMetrics };
   return [
     "# Metrics",
-    `\`GET /metrics\` returns the metrics of all processes; [Monitoring](../monitoring.md) has the setup and the alerts. Every series has the labels \`process\` and \`role\`. Further labels are shown in braces; \`host\` exists only in a market on several machines. Histograms have buckets from ${durationBucketBounds[0]} to ${durationBucketBounds.at(-1)} seconds.`,
+    `\`GET /metrics\` returns the metrics of all processes; [Monitoring](../operate/monitoring.md) has the setup and the alerts. Every series has the labels \`process\` and \`role\`. Further labels are shown in braces; \`host\` exists only in a market on several machines. Histograms have buckets from ${durationBucketBounds[0]} to ${durationBucketBounds.at(-1)} seconds.`,
     "Metrics that count requests for a change have the label `outcome`. Its value is `done` (for orders, `placed`), `refused`, `replayed` (a repeated request got its stored answer), `unavailable` (503) or `unknown` (504).",
     ...[...Map.groupBy(Object.entries(families), ([name]) => metricHeading(name))].flatMap(
       ([heading, metrics]) => [

@@ -1,4 +1,4 @@
-/** Screenshots for the staff's guides. Each scene follows its guide's steps, in the shop of docs/open-a-shop.md. */
+/** Screenshots for the staff's guides. Each scene follows its guide's steps, in the shop of docs/start/open-a-shop.md. */
 import type { Browser, Locator, Page } from "playwright-core";
 import { assert } from "../../src/lib/assert.ts";
 import { startMarket, type TestMarket } from "../../src/test-market/index.ts";

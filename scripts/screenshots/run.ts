@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots [-- NAME...]`: plays each scene with real processes in Chromium, and saves it as docs/NAME.png.
+ * `npm run screenshots [-- NAME...]`: plays each scene with real processes in Chromium, and saves it as docs/pictures/NAME.png.
  * The console shows measured latencies, so the machine should be idle.
  */
 import { execFileSync } from "node:child_process";
@@ -59,6 +59,6 @@ for (const [name, scene] of Object.entries(scenes)) {
   await using cleanup = new AsyncDisposableStack();
   const picture = await scene(cleanup.use(await launchChromium()), cleanup);
   const compressed = execFileSync("pngquant", ["--speed", "1", "--strip", "-"], { input: picture });
-  writeFileSync(join(root, "docs", `${name}.png`), compressed);
-  console.log(`docs/${name}.png: ${Math.round(compressed.length / 1_000)} KB`);
+  writeFileSync(join(root, "docs/pictures", `${name}.png`), compressed);
+  console.log(`docs/pictures/${name}.png: ${Math.round(compressed.length / 1_000)} KB`);
 }

@@ -184,7 +184,7 @@ export interface components {
             readonly expected?: number;
             /** @description The location to which `delta` or `onHand` applies. If you leave it out, the location named `default` is used. */
             readonly location?: string;
-            /** @description The product of which the item is a variant (docs/stock.md). `null` removes it. */
+            /** @description The product of which the item is a variant (docs/build/stock.md). `null` removes it. */
             readonly product?: string | null;
             readonly options?: {
                 readonly [key: string]: string;
@@ -277,11 +277,11 @@ export interface components {
             readonly paidElsewhereMinor?: number;
             /** @description The total refunded for the order through returns, refunds and its cancellation, less the refunds that were reversed. If the field is absent, its value is 0. */
             readonly refundedMinor?: number;
-            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/payouts.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
+            /** @description For each line, the refund that the buyer would get for returning all its remaining units. Normally that is what they paid for the units, and the field is absent. It appears once an earlier refund affects these amounts. An amount can include money that you still owe the buyer after reversing a refund (docs/build/payouts.md#a-reversed-refund-that-had-lowered-a-return). A cancelled order never has this field. */
             readonly returnableMinor?: readonly number[];
             /** @description What the shop owes the buyer after reversing refunds. For example, if you reverse the refund for a returned mug, Bazaar treats that refund as never paid, so you owe the buyer the mug's price. */
             readonly owedMinor?: number;
-            /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. The older rules computed refunds differently: a return refunded its units' full price, even after a partial refund (docs/upgrade.md#find-overpaid-orders). */
+            /** @description How many of the order's refunds and reversals were recorded before the market adopted version 11 of the rules. The older rules computed refunds differently: a return refunded its units' full price, even after a partial refund (docs/operate/upgrade.md#find-overpaid-orders). */
             readonly olderRefundSteps?: number;
             /** @description The order's refunds for which no goods came back. */
             readonly refunds?: readonly components["schemas"]["OrderRefund"][];
@@ -322,9 +322,9 @@ export interface components {
             readonly cancelledAt?: string;
             /** @description The order's returns. A return does not change the order's `status`. A later cancellation takes back only the remaining units. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
-            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). */
+            /** @description Warnings about refunds, to show to staff. Suppose that you owe Ada 12.50, because you reversed the refund for her returned mug. If you now refund 10.00, Bazaar may assume that the 12.50 were a mistake. It then warns that the other 2.50 no longer count as owed (docs/build/payouts.md#reversals). Recording a return can cause the same warning. Bazaar also warns of refunds that are recorded against the wrong part of the order (see `misallocated`). */
             readonly warnings?: readonly string[];
-            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/payouts.md#when-more-has-happened-since-the-mistake). */
+            /** @description When you correct a refund, the reply lists here any other refunds that are recorded against the wrong part of the order. Suppose that you refund a mug's whole price by mistake, and then another 2.50 for the mug. The mug is already fully refunded, so Bazaar records the 2.50 as a refund of the shipping charge. When you correct the first refund, the second is listed here (docs/build/payouts.md#when-more-has-happened-since-the-mistake). */
             readonly misallocated?: readonly {
                 /** @description The id of a refund that is recorded against the wrong part of the order, such as the shipping instead of a mug. To move it to the right part, correct it with `reallocate: true`. */
                 readonly refundId: number;
@@ -352,7 +352,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -397,7 +397,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -440,7 +440,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -476,13 +476,13 @@ export interface components {
             /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/build/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -494,13 +494,13 @@ export interface components {
             /** @description In an order of type `sell`, in which the customer sells units to the market: the lowest price per unit that the customer accepts. */
             readonly minPriceMinor?: number;
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/build/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -510,13 +510,13 @@ export interface components {
             /** @description The items of an order with several lines. Each line has its own quantity, and may have its own price limit. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
             /**
-             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).
+             * @description Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/build/market-files.md).
              * @enum {string}
              */
             readonly type: "sell";
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -590,7 +590,7 @@ export interface components {
             readonly endedAt?: string;
             /** @description True if Bazaar made the hold to offer units to a customer on a waiting list. */
             readonly offer?: boolean;
-            /** @description True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/payments.md). */
+            /** @description True if the hold became an order when you confirmed it with both `ifExpired` and a payment's id as `reference`. Bazaar then knows which payment paid for the order, and can detect a second payment for the same hold (docs/build/payments.md). */
             readonly settled?: boolean;
             /** @description True if you must refund the hold's payment, because it arrived after the hold had ended and the units could no longer be bought. */
             readonly refundDue?: boolean;
@@ -612,7 +612,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -635,7 +635,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -656,7 +656,7 @@ export interface components {
             readonly split?: boolean;
             /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
-            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers). */
+            /** @description Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers). */
             readonly customer?: string;
             /** @description Your own data, as an object whose values are strings. All keys and values together may take at most 2048 bytes. */
             readonly metadata?: {
@@ -850,7 +850,7 @@ export interface components {
             readonly unitsPerBuyer: number;
             /** @description How long a buyer may hold an item, summed over successive holds. The value 0 means no limit. */
             readonly secondsPerItem: number;
-            /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
+            /** @description If true, strangers and buyers are not told how much was sold (docs/build/access.md). */
             readonly hideSalesFigures?: boolean;
         };
         readonly AccessChange: {
@@ -864,7 +864,7 @@ export interface components {
             readonly unitsPerBuyer?: number;
             /** @description How long a buyer may hold an item, summed over successive holds. The value 0 means no limit. */
             readonly secondsPerItem?: number;
-            /** @description If true, strangers and buyers are not told how much was sold (docs/access.md). */
+            /** @description If true, strangers and buyers are not told how much was sold (docs/build/access.md). */
             readonly hideSalesFigures?: boolean;
         };
         readonly Actor: {
@@ -975,11 +975,11 @@ export interface components {
              */
             readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
             /**
-             * @description Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).
+             * @description Why the outcome is `unknown` or `refused` (docs/build/payouts.md#reasons).
              * @enum {string}
              */
             readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
-            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
+            /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
             readonly amountMinor: number;
             /** @description The total amount of the refunds that your payout program has seen fail at the payment provider. If you leave it out, the amount that was recorded before stays. */
             readonly failedMinor?: number;
@@ -1143,7 +1143,7 @@ export interface components {
             readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
-            /** @description The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/reference/sales.md). */
+            /** @description The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/build/waiting-room.md#exact-rules). */
             readonly admitsIn?: number;
         };
         /**
@@ -1279,7 +1279,7 @@ export interface components {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
                         readonly netMinor: number;
-                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/reference/reports.md#taxable-amounts). */
+                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/office/reports.md#taxable-amounts). */
                         readonly undetermined: number;
                     };
                 }[];
@@ -1324,7 +1324,7 @@ export interface components {
                         readonly collectedMinor: number;
                         readonly refundedMinor: number;
                         readonly netMinor: number;
-                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/reference/reports.md#taxable-amounts). */
+                        /** @description The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/office/reports.md#taxable-amounts). */
                         readonly undetermined: number;
                     };
                 }[];
@@ -1353,7 +1353,7 @@ export interface components {
                 readonly unfulfilled?: number;
                 readonly fulfilled?: number;
             }[];
-            /** @description The pick list: which units to take from which location. Before you pack, fetch this list with a `GET` request, such as `GET /to-ship`. In replies to other requests, the list can be outdated: it shows where the units were reserved, even if you have since sent them to another buyer (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The pick list: which units to take from which location. Before you pack, fetch this list with a `GET` request, such as `GET /to-ship`. In replies to other requests, the list can be outdated: it shows where the units were reserved, even if you have since sent them to another buyer (docs/office/shipping.md#ship-from-several-locations). */
             readonly parts: readonly {
                 readonly line: number;
                 readonly id: number;
@@ -1504,14 +1504,14 @@ export interface components {
                 /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
             };
-            /** @description The latest recorded result of paying out the purchase's refunds (docs/payouts.md). */
+            /** @description The latest recorded result of paying out the purchase's refunds (docs/build/payouts.md). */
             readonly payout?: {
                 /**
                  * @description What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.
                  * @enum {string}
                  */
                 readonly outcome: "settled" | "failed" | "refused" | "shortfall" | "unknown";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
                 readonly amountMinor: number;
                 readonly position: number;
                 /** Format: date-time */
@@ -1521,7 +1521,7 @@ export interface components {
                 /** @description The total of the refunds that were known to have failed at the payment provider when the settlement or payout was recorded. */
                 readonly failedMinor: number;
                 /**
-                 * @description Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).
+                 * @description Why the outcome is `unknown` or `refused` (docs/build/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason?: "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring";
@@ -1533,11 +1533,11 @@ export interface components {
             /** @description Present if the purchase's payments or refunds need the staff's attention, and says why. */
             readonly need?: {
                 /**
-                 * @description What is wrong (docs/payouts.md#reasons).
+                 * @description What is wrong (docs/build/payouts.md#reasons).
                  * @enum {string}
                  */
                 readonly reason: "failed" | "refused" | "shortfall" | "exceeds-payments" | "surplus" | "underpaid" | "shared" | "no-payment" | "missing-order" | "reopened" | "late-failure" | "former-payment" | "transferring" | "owed" | "noted" | "unconfirmed";
-                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons). */
+                /** @description If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons). */
                 readonly amountMinor: number;
             };
         };
@@ -1664,7 +1664,7 @@ export interface components {
                 readonly line: number;
                 readonly quantity: number;
             }[];
-            /** @description The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/reference/shipping.md#ship-from-several-locations). */
+            /** @description The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/office/shipping.md#ship-from-several-locations). */
             readonly location?: string;
             /** @description Where the packer took the units from. Each element says how many units of one item came from one location, as in the `parts` of `GET /to-ship`. Lines of the parcel that this list does not mention are shipped from the request's `location`. For each line that you include, list all its units in this parcel, including a bundle's components. */
             readonly parts?: readonly {
@@ -1987,7 +1987,7 @@ export interface components {
             readonly owedBy: "buyer" | "shop" | "nobody" | "unknown";
             /** @description What the buyer or the shop owes. It is positive. */
             readonly amountMinor?: number;
-            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
+            /** @description The total that the payment provider should have refunded. The field is present until your payout program (docs/build/payouts.md) confirms these refunds. Until then, Bazaar computes `owedBy` and `amountMinor` as if the provider had refunded exactly this total. */
             readonly providerRefundsMinor?: number;
         };
         /** @description How the money that this request records outside the payment provider has moved. Without this field, the cash book lists it as `unspecified`. */

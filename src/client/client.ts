@@ -1,5 +1,5 @@
 /**
- * The typed client of Bazaar's public API, and an example of a careful client. `docs/client.md` is its guide.
+ * The typed client of Bazaar's public API, and an example of a careful client. `docs/build/client.md` is its guide.
  *
  * Each write request has an `Idempotency-Key`. After a lost connection, 503 or 504 the client sends it again with the
  * same key, with back-off, until a deadline (retry.ts). Replies of the service, including refusals, are returned as
@@ -92,7 +92,7 @@ export class BazaarClient {
   }
 
   /**
-   * Stream the available and held units of an item, or of a product's variants (docs/live-stock.md). You get the
+   * Stream the available and held units of an item, or of a product's variants (docs/build/live-stock.md). You get the
    * current numbers at once, and up to a few updates a second while they change. The iteration never ends by itself.
    * After the first update, the client keeps trying to reconnect, however long an outage lasts. See `GET /live`.
    */
@@ -295,7 +295,7 @@ export class BazaarClient {
   }
 
   /**
-   * Record the parcels listed in a spreadsheet (docs/shipping.md). Importing the same file again changes nothing. See `POST /to-ship/import`.
+   * Record the parcels listed in a spreadsheet (docs/office/shipping.md). Importing the same file again changes nothing. See `POST /to-ship/import`.
    */
   async importParcels(
     file: string | Uint8Array,
@@ -336,7 +336,7 @@ export class BazaarClient {
   }
 
   /**
-   * Pay out the refunds that are due for an order and its exchanges, through your payment provider (docs/payouts.md).
+   * Pay out the refunds that are due for an order and its exchanges, through your payment provider (docs/build/payouts.md).
    * If the call throws, repeat it. See `GET /orders/{number}/purchase`.
    */
   async payOut(number: number, provider: PaymentProvider, { record }: O.PayoutOptions = {}): Promise<Payout> {
@@ -352,7 +352,7 @@ export class BazaarClient {
   }
 
   /**
-   * Pay out every refund as it is recorded, and record the outcomes (docs/payouts.md). The call never ends by itself,
+   * Pay out every refund as it is recorded, and record the outcomes (docs/build/payouts.md). The call never ends by itself,
    * and survives outages of the market and the provider. The client's API key needs the scopes `read` and `checkout`,
    * or else the call throws.
    */
@@ -505,7 +505,7 @@ export class BazaarClient {
     return reply.hold(await this.#api.read(holdPath(id)));
   }
 
-  /** Create a sale, which puts items behind a waiting room (docs/waiting-room.md). See `POST /sales`. */
+  /** Create a sale, which puts items behind a waiting room (docs/build/waiting-room.md). See `POST /sales`. */
   async addSale(sale: S.NewSale, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
   }
@@ -584,7 +584,7 @@ export class BazaarClient {
   }
 
   /**
-   * Join the waiting list for an item that is sold out (docs/waiting-lists.md). Units that become available are offered
+   * Join the waiting list for an item that is sold out (docs/build/waiting-lists.md). Units that become available are offered
    * as a hold, which has the same id as the waiting-list entry. See `POST /waiting-list`.
    */
   async joinWaitingList(wish: S.WaitingListWish, key = this.#api.newKey()): Promise<S.JoinResult> {
@@ -660,7 +660,7 @@ export class BazaarClient {
     return reply.orderHistory(await this.#api.readCurrent(`/orders/${number}/history`));
   }
 
-  /** Read the revenue, orders, units and best sellers of a date range (docs/reports.md). See `GET /reports/sales`. */
+  /** Read the revenue, orders, units and best sellers of a date range (docs/office/reports.md). See `GET /reports/sales`. */
   async salesReport(filter: S.SalesReportFilter = {}): Promise<S.SalesReport> {
     return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
   }
@@ -768,7 +768,7 @@ export class BazaarClient {
   }
 
   /**
-   * Add a webhook, which sends every further change to a URL (docs/webhooks.md). The `secret` that signs its requests
+   * Add a webhook, which sends every further change to a URL (docs/build/webhooks.md). The `secret` that signs its requests
    * is returned only by this call. See `POST /webhooks`.
    */
   async addWebhook(webhook: string | T.NewWebhook, key = this.#api.newKey()): Promise<T.WebhookSecretResult> {
@@ -825,7 +825,7 @@ export class BazaarClient {
   }
 
   /**
-   * Add and update items from a file (docs/files.md). Either all rows are imported or none. Pass the file as text or
+   * Add and update items from a file (docs/office/import-files.md). Either all rows are imported or none. Pass the file as text or
    * bytes; a workbook must be passed as bytes. Importing the same file again changes nothing. See `POST /items/import`.
    */
   async importItems(file: string | Uint8Array, options: T.ImportOptions = {}): Promise<T.ImportResult> {
@@ -833,7 +833,7 @@ export class BazaarClient {
   }
 
   /**
-   * Add the units of a delivery note to the stock (docs/files.md). `name` identifies the delivery, so
+   * Add the units of a delivery note to the stock (docs/office/import-files.md). `name` identifies the delivery, so
    * that it is added only once. Bazaar refuses an ambiguous file, such as one in which either of two columns could be
    * the quantity. The refusal's `problems` then list `choices`. Pick one, and call again with its `answer` in
    * `options.answers`. See `POST /items/import`.
@@ -868,7 +868,7 @@ export class BazaarClient {
     return await importItems(this.#api, await this.resource(), file, options, "count");
   }
 
-  /** Add an API key (docs/access.md). See `POST /keys`. */
+  /** Add an API key (docs/build/access.md). See `POST /keys`. */
   async addKey(wish: T.NewApiKey, key = this.#api.newKey()): Promise<T.NewApiKeyResult> {
     return await this.#api.change("POST", "/-/keys", wish, key, reply.addedKey);
   }

@@ -1,4 +1,4 @@
-/** Follows the live stream of an item's or product's stock (docs/live-stock.md), and reconnects when it breaks. */
+/** Follows the live stream of an item's or product's stock (docs/build/live-stock.md), and reconnects when it breaks. */
 import { readData, unexpected } from "./answers.ts";
 import { eventDataReader } from "./event-data.ts";
 import { ClientFailure, isInterruption } from "./failure.ts";

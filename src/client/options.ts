@@ -46,7 +46,7 @@ export interface ClientOptions extends ConnectionOptions {
   readonly token?: string | (() => string | Promise<string>);
   /** The URL path of the market's items, such as `stocks`. By default the client asks the service for it. */
   readonly resource?: string;
-  /** How fresh reads must be (docs/reference/client-rules.md#freshness). The default is `linearizable`. */
+  /** How fresh reads must be (docs/build/client.md#freshness). The default is `linearizable`. */
   readonly consistency?: Consistency;
   /**
    * A function that returns a new `Idempotency-Key` of 32 hexadecimal digits. It must never return the same key twice.

@@ -1,6 +1,6 @@
 /**
  * Compares what a payment provider holds for a purchase with what it should hold, and refunds the excess
- * (docs/payouts.md). It keeps no state, so it can run again, twice at once, or after a crash.
+ * (docs/build/payouts.md). It keeps no state, so it can run again, twice at once, or after a crash.
  *
  * The provider makes one transfer for each idempotency key. Programs that have seen different payments or refunds would
  * form different keys, so a program first claims its key in the market. Every transfer then uses the claimed key, until

@@ -1,4 +1,4 @@
-/** A buyer's side of a sale's queue (docs/waiting-room.md): polls once, or until the buyer is admitted. */
+/** A buyer's side of a sale's queue (docs/build/waiting-room.md): polls once, or until the buyer is admitted. */
 import { readData, refusalOf } from "./answers.ts";
 import { isInterruption } from "./failure.ts";
 import { parseQueueState } from "./parse-sales.ts";

@@ -1,5 +1,5 @@
 /**
- * Follows the change feed, and calls `payOut` for every purchase whose money has changed (docs/payouts.md).
+ * Follows the change feed, and calls `payOut` for every purchase whose money has changed (docs/build/payouts.md).
  *
  * The law: a purchase whose payout throws delays no other, and is never forgotten. It is tried again at intervals, and
  * the stored position stays before its change, so that a restart finds it too.

@@ -1,6 +1,6 @@
 /**
  * Confirms a hold after its buyer has paid, and tells the caller whether the payment became an order or must be
- * refunded (docs/payments.md). Refunding a payment that does become an order would give goods away. So a refund is
+ * refunded (docs/build/payments.md). Refunding a payment that does become an order would give goods away. So a refund is
  * reported only if no retry could change the service's reply.
  */
 import { ClientFailure } from "./failure.ts";

@@ -1,4 +1,4 @@
-/** Signs the JWT with which a buyer's browser calls the market (docs/access.md). For the shop's server only. */
+/** Signs the JWT with which a buyer's browser calls the market (docs/build/access.md). For the shop's server only. */
 
 export interface BuyerTokenOptions {
   /** The secret of an API key with the scope `checkout`. It begins with `bzk_`. */

@@ -555,7 +555,7 @@ export interface OrderFilter {
   readonly limit?: number;
 }
 
-/** Selects a table of orders, and says how it is written (docs/reports.md). */
+/** Selects a table of orders, and says how it is written (docs/office/reports.md). */
 export interface OrderExport extends Omit<OrderFilter, "limit"> {
   /** Lists payments and refunds instead of order lines. `breakdown` splits them into parts or taxes. */
   readonly payments?: boolean;

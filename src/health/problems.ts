@@ -360,7 +360,7 @@ function lifecycleProblem(row: ProcessRow, cluster: ClusterStatus): readonly Pro
   if (row.crashing !== undefined) {
     const remedy = {
       advice:
-        "Read its log. Typical causes are too little memory, a failing disk, or a bug (docs/troubleshooting.md).",
+        "Read its log. Typical causes are too little memory, a failing disk, or a bug (docs/operate/troubleshooting.md).",
     };
     return [
       {

@@ -1,6 +1,6 @@
 /**
  * The published systems whose APIs a front-end can serve besides its own: see api/dialects and
- * docs/published-systems.md.
+ * docs/course/published-systems.md#exact-rules.
  */
 
 export const dialectNames = ["asterix", "toystore", "pygmy", "flask"] as const;

@@ -1,5 +1,5 @@
 /**
- * The protocol between the leader and a front-end for cache leases (docs/design/caches.md; leases were introduced by
+ * The protocol between the leader and a front-end for cache leases (docs/internals/caches.md; leases were introduced by
  * Gray and Cheriton, SOSP 1989). A front-end may answer from its cache only while it holds a lease.
  *
  * A lease belongs to a *session*, which lasts while the lease is renewed without a gap. During a session the leader

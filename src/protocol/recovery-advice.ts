@@ -32,7 +32,7 @@ export const archiveWriteIntervalSecondsMax = 75;
 /** The minimum group size for a repair. In a smaller group, the remaining replicas would not form a majority. */
 export const repairReplicasMin = 3;
 
-export const recoverAdvice = `Run ${quoteCommand("recover")} with the settings of \`up\`. It shows the choices, each with the orders that it keeps and loses, and carries out none until you choose (docs/recovery.md).`;
+export const recoverAdvice = `Run ${quoteCommand("recover")} with the settings of \`up\`. It shows the choices, each with the orders that it keeps and loses, and carries out none until you choose (docs/operate/recovery.md).`;
 
 /** The way out if no host can join a market in etcd or PostgreSQL any more. */
 export const lostSecretAdvice = `If every host has lost its data directory, and you have no copy of the secret, run ${quoteCommand("restore", "ARCHIVE --log URL")} with a new name in the address (etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME). Then start the market with that --log.`;

@@ -1,4 +1,4 @@
-/** Tests the Helm chart in deploy/ by following docs/reference/containers.md. */
+/** Tests the Helm chart in deploy/ by following docs/operate/containers.md#exact-rules. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -93,8 +93,8 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
 
   // Without a cluster, `helm template` takes the place of `helm install`, and the `kubectl` commands are only read.
   test("the guide's values render the Secrets, pods and volumes that its commands name", (t) => {
-    const block = (text: string): string => codeBlock("reference/containers", text);
-    const guide = readGuide("reference/containers");
+    const block = (text: string): string => codeBlock("operate/containers#exact-rules", text);
+    const guide = readGuide("operate/containers#exact-rules");
     const named = (pattern: RegExp): string[] =>
       [...new Set(present(guide.match(pattern), `${pattern}`))].sort();
     const cwd = temporaryDirectory(t);

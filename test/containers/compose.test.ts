@@ -1,4 +1,4 @@
-/** Tests the compose files in deploy/ by following docs/containers.md. */
+/** Tests the compose files in deploy/ by following docs/operate/containers.md. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -57,7 +57,7 @@ describe("the compose files", { skip }, () => {
     registerCleanup(t, () => etcd.close());
     const project = await ComposeProject.read(t, compose, "compose.yaml");
     const reader = await GuideReader.open(t);
-    await reader.type(codeBlock("containers", "cd deploy").replace("deploy", project.directory));
+    await reader.type(codeBlock("operate/containers", "cd deploy").replace("deploy", project.directory));
     const start = (service: string): Promise<Container> =>
       Container.start(t, project.containerSpec(service, etcd.url()));
     const hosts = await Promise.all([start("bazaar-1"), start("bazaar-2"), start("bazaar-3")]);
@@ -66,14 +66,14 @@ describe("the compose files", { skip }, () => {
       .set("docker compose exec", `podman ${podmanFlags.join(" ")} exec`)
       .set("bazaar-1", hosts[0].name)
       .set(":8002", `:${hosts[1].port}`);
-    const [addKey, ...order] = codeBlock("containers", "key add").split("\n");
+    const [addKey, ...order] = codeBlock("operate/containers", "key add").split("\n");
     reader.replacements.set("SECRET", await reader.addKey(addKey));
     assert.match(await reader.type(order.join("\n")), /"number":0/);
     await reader.type(order.join("\n"));
     await waitUntilArchived(hosts[0], 2);
     // `doctor` exits with 3, because the tests' containers have a low limit on open files.
     reader.replacements.set("bazaar doctor", "bazaar doctor || test $? = 3");
-    const report = await reader.type(codeBlock("containers", "bazaar doctor"));
+    const report = await reader.type(codeBlock("operate/containers", "bazaar doctor"));
     assert.match(report, /^ok +processes, tls.* 2 orders/ms);
     assert.doesNotMatch(report, /^warning +\b(?!limits)/m);
   });

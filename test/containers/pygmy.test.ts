@@ -1,4 +1,4 @@
-/** Tests deploy/compose.pygmy.yaml by following docs/reference/containers.md. */
+/** Tests deploy/compose.pygmy.yaml by following docs/operate/containers.md#exact-rules. */
 import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { copyFileSync } from "node:fs";

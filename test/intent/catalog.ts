@@ -20,7 +20,7 @@ export interface ItemOrProduct {
   limitedAt?: number;
   /**
    * Set if a variant has left this product since `limitedAt`. Purchases of that variant still count toward the
-   * product's purchase limit (docs/reference/stock.md).
+   * product's purchase limit (docs/build/stock.md#exact-rules).
    */
   hasLostVariant?: true;
   /**

@@ -1,6 +1,6 @@
 /**
  * Runs random mixes of item edits and imports with sales, waiting lists, holds, purchase limits, payments and erasures
- * of customers, and compares the results with a model of the shopkeeper's intent (docs/design/testing.md).
+ * of customers, and compares the results with a model of the shopkeeper's intent (docs/internals/testing.md).
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -16,7 +16,9 @@ export const thisCheckout = new URL("../../", import.meta.url);
 
 /** The first block of code in this language on the page about payouts. */
 export function codeInManual(checkout: URL, language: string): string | undefined {
-  const page = readFileSync(new URL("docs/payouts.md", checkout), "utf8");
+  // Releases have the page in different folders.
+  const path = present(globSync("docs/**/payouts.md", { cwd: checkout })[0], "the page about payouts");
+  const page = readFileSync(new URL(path, checkout), "utf8");
   return new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)?.[1];
 }
 

@@ -1,12 +1,12 @@
-/** Runs the mail function of docs/webhooks.md on the events that payouts cause at a mock of Stripe. */
+/** Runs the mail function of docs/build/webhooks.md on the events that payouts cause at a mock of Stripe. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { runInNewContext } from "node:vm";
 import Stripe from "stripe";
+import { readSection } from "../../src/ui/manual/read-section.test-support.ts";
 import { done, mockAddress, openStripeShop } from "./stripe-shop.ts";
 
-const page = readFileSync(new URL("../../docs/webhooks.md", import.meta.url), "utf8");
+const page = readSection("docs/build/webhooks.md");
 const program = /`refund-mail.mjs`:\s+```js\n(.*?)```/s.exec(page)?.[1] ?? assert.fail("no program");
 
 /** Opens a shop with one order, for which the buyer has paid 25.00 through Stripe. */

@@ -3,7 +3,7 @@
  * use the ready shop of run-guide.test-support.ts.
  */
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { lexer, walkTokens } from "marked";
@@ -11,14 +11,15 @@ import { hasExited } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import { readSection } from "../../src/ui/manual/read-section.test-support.ts";
 import { parseGuideSteps, showsOutput } from "./guide-steps.test-support.ts";
 import { registerCleanup } from "./market.test-support.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
 const commandTimeoutMs = 400_000;
 
-/** Returns the text of docs/`page`.md. */
-export const readGuide = (page: string): string => readFileSync(join(root, `docs/${page}.md`), "utf8");
+/** Returns the guide of docs/`page`.md. With an anchor, as in `build/orders#metadata`, it returns that section. */
+export const readGuide = (page: string): string => readSection(`docs/${page.replace(/#|$/, ".md$&")}`);
 
 /** Returns the first code block, fenced or indented, that contains `text` in the page docs/`page`.md. */
 export function codeBlock(page: string, text: string): string {
@@ -109,16 +110,16 @@ export class GuideReader {
     writeFileSync(join((await this.type("pwd")).trim(), name), `${this.localize(text)}\n`);
   }
 
-  /** Creates the shop of docs/open-a-shop.md, starts it with the commands `up`, and imports its items. */
+  /** Creates the shop of docs/start/open-a-shop.md, starts it with the commands `up`, and imports its items. */
   async openShop(up = "bazaar up --config bazaar.json --standalone"): Promise<void> {
     await this.type(
-      present(/^bazaar init.*\ncd .*/m.exec(codeBlock("open-a-shop", "bazaar init"))?.[0], "`init`"),
+      present(/^bazaar init.*\ncd .*/m.exec(codeBlock("start/open-a-shop", "bazaar init"))?.[0], "`init`"),
     );
     await this.type(up);
     await this.importItems();
   }
 
-  async importItems(csv = codeBlock("open-a-shop", "name,sku")): Promise<void> {
+  async importItems(csv = codeBlock("start/open-a-shop", "name,sku")): Promise<void> {
     await this.save("items.csv", csv);
     await this.type("bazaar import items.csv");
   }

@@ -1,5 +1,5 @@
 /**
- * Runs a guide's examples against a new copy of the shop that docs/open-a-shop.md sets up. To save processor time, the
+ * Runs a guide's examples against a new copy of the shop that docs/start/open-a-shop.md sets up. To save processor time, the
  * shop is one process, and gets its items and its checkout key over HTTP.
  */
 import assert from "node:assert/strict";
@@ -15,13 +15,17 @@ import { type RunningCommand, root, Terminal } from "./terminal.test-support.ts"
 
 const readPage = (path: string): string => readFileSync(join(root, path), "utf8");
 
-/** The pages that have a `console` block. */
+/** The guides and exact rules that have a `console` block. Each of these two parts of a page gets a new shop. */
 export const guides = globSync("docs/**/*.md", { cwd: root })
   .sort()
-  .map((path) => ({ path, markdown: readPage(path) }))
+  .flatMap((path) =>
+    readPage(path)
+      .split(/^## Exact rules\n/m)
+      .map((markdown, i) => ({ path: i === 0 ? path : `${path}#exact-rules`, markdown })),
+  )
   .filter(({ markdown }) => markdown.includes("```console\n"));
 
-const setupPage = readPage("docs/open-a-shop.md");
+const setupPage = readPage("docs/start/open-a-shop.md");
 const itemsCsv = present(/^```csv\n(.*?)^```/ms.exec(setupPage)?.[1], "the shop's items");
 const apiFunction = present(/^api\(\) \{.*?^\}/ms.exec(setupPage)?.[0], "the function `api`");
 const secretPattern = /bzk_[\w-]{20,}/;

@@ -1,5 +1,5 @@
 /**
- * Injects faults into a market whose log is stored in etcd or PostgreSQL (docs/several-machines.md). The market's own
+ * Injects faults into a market whose log is stored in etcd or PostgreSQL (docs/operate/several-machines.md). The market's own
  * processes suffer the faults of `bazaar torture`, while the etcd or PostgreSQL servers are killed and paused one at a
  * time. With PostgreSQL, the primary is killed once, and a standby is promoted.
  */

@@ -1,4 +1,4 @@
-/** Builds the files of docs/nextjs.md with Next.js, and serves them beside a real shop. */
+/** Builds the files of docs/build/client.md#with-nextjs with Next.js, and serves them beside a real shop. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -34,10 +34,10 @@ test("the Next.js guide's page shows the current stock, its traces omit Bazaar's
   await reader.type(`cd '${project.directory}'; mkdir -p app/hold
     export NEXT_TELEMETRY_DISABLED=1 OTEL_EXPORTER_OTLP_ENDPOINT=http://${collector.address}`);
   for (const [name, text] of Object.entries({
-    ".env.local": codeBlock("nextjs", "SHOP_URL=").replace("bzk_…", token),
-    "app/shop.js": codeBlock("nextjs", "new BazaarClient"),
-    "app/page.js": codeBlock("nextjs", "function Page"),
-    "instrumentation.js": codeBlock("nextjs", "registerOTel"),
+    ".env.local": codeBlock("build/client#with-nextjs", "SHOP_URL=").replace("bzk_…", token),
+    "app/shop.js": codeBlock("build/client#with-nextjs", "new BazaarClient"),
+    "app/page.js": codeBlock("build/client#with-nextjs", "function Page"),
+    "instrumentation.js": codeBlock("build/client#with-nextjs", "registerOTel"),
     "app/layout.js": layoutSource,
     "app/hold/route.js": edgeRouteSource,
   }))

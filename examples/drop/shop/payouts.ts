@@ -1,4 +1,4 @@
-/** Pays out refunds through Stripe (docs/payouts.md). Whatever needs a person appears in the back office's list. */
+/** Pays out refunds through Stripe (docs/build/payouts.md). Whatever needs a person appears in the back office's list. */
 import type { BazaarClient, PaymentProvider, Payout } from "bazaar";
 import { positionFile } from "./position-file.ts";
 import { reportRefund } from "./refunds.ts";

@@ -3,7 +3,9 @@
 function requireEnvVariable(name: string): string {
   const value = process.env[name];
   if (value) return value;
-  console.error(`${name} is not set. \`npm run drop\` sets all variables; docs/run-a-sale.md lists them.`);
+  console.error(
+    `${name} is not set. \`npm run drop\` sets all variables; docs/build/run-a-sale.md lists them.`,
+  );
   process.exit(2);
 }
 

@@ -26,7 +26,7 @@ const unsafeAtStart: readonly string[] = [
 ];
 const unsafeAtEnd: readonly string[] = [
   "These protocols are UNSAFE all the same: the scenes have one client, and kill processes only between",
-  "requests. docs/course/published-protocol.md shows what goes wrong otherwise.",
+  "requests. docs/course/published-protocols.md shows what goes wrong otherwise.",
 ];
 const unsafeAfterFailure: readonly string[] = [
   "These protocols are UNSAFE: they take a slow process for dead. If a running process gave no answer",

@@ -1,6 +1,6 @@
 /**
  * Checks the front-ends' authentication and authorisation from the clients' requests and replies. It follows
- * docs/reference/access.md, and imports no production code.
+ * docs/build/access.md#exact-rules, and imports no production code.
  *
  * No front-end may accept an API key, or tokens signed with it, in a request that began after the key's revocation was
  * answered. Expired tokens must be refused, and valid credentials never. A buyer may access only their own holds and

@@ -1,6 +1,6 @@
 /**
  * Checks what strangers learn of an item that the operator hides and shows by turns. It follows
- * docs/reference/access.md, and imports no production code. The item has no stock, so every order and hold is refused,
+ * docs/build/access.md#exact-rules, and imports no production code. The item has no stock, so every order and hold is refused,
  * and the reason tells whether the stranger could see the item.
  */
 import { describeCall, type RecordedCall } from "./model-calls.ts";

@@ -1,4 +1,4 @@
-/** Which changes a webhook must get, and in which order. It follows docs/webhooks.md, and uses no production code. */
+/** Which changes a webhook must get, and in which order. It follows docs/build/webhooks.md, and uses no production code. */
 import type { FeedChange, WebhookOptions, WebhookRecord } from "./model-record.ts";
 
 /** The ids of the changes that a webhook wants, in the order of the feed, each with those that directly precede it. */

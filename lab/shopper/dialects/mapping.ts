@@ -1,6 +1,6 @@
 /**
  * Validates a mapping file, which describes a server's requests and replies as templates (see
- * docs/course/your-own-server.md). The checks ensure that `bazaar shop` can fill in each request, and that each reply
+ * docs/course/your-own-server.md#check-your-own-server). The checks ensure that `bazaar shop` can fill in each request, and that each reply
  * contains the values that `shop` compares.
  */
 import * as v from "valibot";

@@ -26,7 +26,7 @@ export const labSubcommands = {
     summary: "write a page that runs a simulated market in a browser, and print its address",
     flags: { out: text("FILE", "file for the page", "bazaar-playground.html") },
     notes: [
-      "If the output file exists, it is overwritten only if it is an earlier playground page. See docs/playground.md.",
+      "If the output file exists, it is overwritten only if it is an earlier playground page. See docs/course/playground.md.",
     ],
   }),
   lesson: subcommand({
@@ -63,7 +63,7 @@ export const labSubcommands = {
       ),
       dialect: text(
         `${dialectNames.join("|")}|FILE`,
-        "use the API of a published system, or of your own server (docs/course/your-own-server.md)",
+        "use the API of a published system, or of your own server (docs/course/your-own-server.md#check-your-own-server)",
       ),
       record: text("FILE", "record all requests and replies for `verify`"),
       alone: toggle(
@@ -75,7 +75,7 @@ export const labSubcommands = {
     },
     notes: [
       "The mode `session` looks up an item, and may order it if it is in stock. `mixed` orders with the probability --p, and otherwise looks up an item or searches. `search`, `lookup` and `order` each send only that kind of request. `query` places a few orders, then looks them up.",
-      "If the market in --data runs a published system's protocol (`up --protocol`), `shop` uses that system's API by default. If you ask for something that this API lacks, such as `--mode search` with asterix, `shop` uses Bazaar's API instead. See docs/published-systems.md.",
+      "If the market in --data runs a published system's protocol (`up --protocol`), `shop` uses that system's API by default. If you ask for something that this API lacks, such as `--mode search` with asterix, `shop` uses Bazaar's API instead. See docs/course/published-systems.md#exact-rules.",
       "With --record, `shop` orders no bundles, because `verify` cannot check them.",
       "If nobody else places orders while you use --record, add --alone, so that `verify` also checks that the stock adds up. Some markets refill their stock automatically, so the recording must say when they refill it, and to what quantity. Without --url, `shop` reads this rule from the market's data directory. `--dialect toystore` has the rule built in. For a server of your own, put the rule in the field `restock` of your --dialect file.",
       "If the market's access is `shop` or `private`, this command needs --real-shop, and authenticates with BAZAAR_TOKEN. If that variable is not set, it reads a token from the market's data directory. With --url, the data directory's token is never sent, because the URL may belong to another market. So when you give --url, set BAZAAR_TOKEN, for example to an API key with the scope `checkout`.",
@@ -141,7 +141,7 @@ export const labSubcommands = {
       json,
     },
     notes: [
-      "The market in --data may be running or stopped, and is only read. The copy is temporary, and delivers no webhooks. See docs/rehearsal.md.",
+      "The market in --data may be running or stopped, and is only read. The copy is temporary, and delivers no webhooks. See docs/build/rehearse-a-sale.md.",
     ],
   }),
   sim: subcommand({
@@ -224,7 +224,7 @@ export const labSubcommands = {
     },
     notes: [
       "Without --url, `evaluate` starts markets of its own. Its clients look up items, and order each one with a probability that rises from 0 to 0.8 in steps. `evaluate` measures the latency at each step. It times each tier, and the delay that cache invalidation adds to a purchase. It also kills processes to see what clients notice, and compares cache sizes. The report, index.html, shows the results, and the figures that the authors of the published systems measured.",
-      "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/cloud-experiment.md.",
+      "With --url, `evaluate` authenticates with BAZAAR_TOKEN, and first says how many orders it will place. See docs/course/experiments.md#the-cloud-experiment.",
       "The exit code is 3 if a client got an error or a wrong answer. It is also 3 if the replicas' databases differ from each other, or do not match the orders that were confirmed to the clients. With --protocol, the experiments run both on Bazaar and on the published protocol, but only Bazaar's faults cause exit code 3.",
     ],
   }),

@@ -23,7 +23,7 @@ const mebibytesMax = 1024 * 1024;
 
 export const marketSubcommands = {
   init: subcommand({
-    summary: "prepare a new shop with safe settings, see docs/open-a-shop.md",
+    summary: "prepare a new shop with safe settings, see docs/start/open-a-shop.md",
     operands: ["DIR"],
     flags: {
       name: text("NAME", "the shop's name (default: that of DIR)"),
@@ -48,11 +48,14 @@ export const marketSubcommands = {
       market: withComputedDefault(
         text(
           "NAME|FILE",
-          "what a new market sells: the built-in stocks, numbered-stocks, toys or books, or a market file, see docs/market-files.md",
+          "what a new market sells: the built-in stocks, numbered-stocks, toys or books, or a market file, see docs/build/market-files.md",
         ),
         "as in the data directory; for a new market, stocks, or the items of --dialect",
       ),
-      dialect: choice(dialectNames, "also serve the API of a published system (docs/published-systems.md)"),
+      dialect: choice(
+        dialectNames,
+        "also serve the API of a published system (docs/course/published-systems.md#exact-rules)",
+      ),
       port: integer(
         "N",
         [0, portMax],
@@ -60,7 +63,10 @@ export const marketSubcommands = {
         8_000,
       ),
       host: text("ADDRESS", "address to listen on", "127.0.0.1"),
-      "tls-cert": text("FILE", "serve HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
+      "tls-cert": text(
+        "FILE",
+        "serve HTTPS with this certificate and its chain (PEM), see docs/operate/https-and-proxies.md",
+      ),
       "tls-key": text(
         "FILE",
         "the certificate's private key (PEM); Bazaar reloads the key and the certificate when they change",
@@ -170,7 +176,7 @@ export const marketSubcommands = {
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
       "auto-restore": toggle(
-        "if the data directory has no market or no usable database, restore the market from --archive. Orders that were not yet archived can be lost, unless the market keeps its log in etcd or PostgreSQL (--join). If there is nothing to restore, `up` does not create a new market unless you give --create-on. See docs/reference/restore.md#automatic-restores",
+        "if the data directory has no market or no usable database, restore the market from --archive. Orders that were not yet archived can be lost, unless the market keeps its log in etcd or PostgreSQL (--join). If there is nothing to restore, `up` does not create a new market unless you give --create-on. See docs/operate/recovery.md#automatic-restores",
       ),
       "ignore-archived": texts(
         "ID",
@@ -181,7 +187,7 @@ export const marketSubcommands = {
     notes: [
       'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable overrides the file. `config` shows the result.',
       "--market, --orders, --protocol, --access, --no-token and --host-name are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
-      "A shop from `init` requires keys, see docs/access.md. To protect a market whose access is open, set the environment variable BAZAAR_TOKEN. Requests that change items, cancel orders or list orders must then send that token, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
+      "A shop from `init` requires keys, see docs/build/access.md. To protect a market whose access is open, set the environment variable BAZAAR_TOKEN. Requests that change items, cancel orders or list orders must then send that token, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
     ],
   }),
   status: subcommand({

@@ -34,7 +34,7 @@ export const realShopFlag = {
 export const archiveFlags = {
   archive: text(
     "DIR|URL",
-    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; the backup contains the market's secret, see docs/backups.md",
+    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; the backup contains the market's secret, see docs/operate/backups.md",
   ),
   "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
 };

@@ -106,7 +106,7 @@ const checkRedundancy: Check = ({ cluster }) => {
   if (spare !== 0) return [];
   if (cluster.standalone) {
     const meaning =
-      "It has one copy of its data, and no failover. docs/standalone.md shows how to add replicas.";
+      "It has one copy of its data, and no failover. docs/operate/one-process.md shows how to add replicas.";
     return [{ severity: "notice", title: "The market is standalone", meaning }];
   }
   const more = usesEmbeddedLog(cluster)
@@ -149,7 +149,7 @@ const checkOpenAccess: Check = ({ cluster }) => {
       severity: "warning",
       title: "The market is open",
       meaning: "Anybody who reaches it can order without paying.",
-      remedy: { advice: `Run ${quoteCommand("access", "shop")} (docs/access.md).` },
+      remedy: { advice: `Run ${quoteCommand("access", "shop")} (docs/build/access.md).` },
     },
   ];
 };
@@ -177,7 +177,7 @@ const checkPublicSalesFigures: Check = ({ access }) => {
       title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see your sales figures`,
       meaning: "Your revenue can be calculated from prices and units sold.",
       remedy: {
-        advice: `To hide them, run ${quoteCommand("access", "--sales-figures hidden")} (docs/access.md).`,
+        advice: `To hide them, run ${quoteCommand("access", "--sales-figures hidden")} (docs/build/access.md).`,
       },
     },
   ];
@@ -193,7 +193,7 @@ const checkVisibleRetiredItems: Check = ({ access, retiredItems }) => {
       severity: "notice",
       title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see retired items`,
       meaning: `One of them is ${JSON.stringify(visible.name)}.`,
-      remedy: { advice: 'Give unreleased items `"hidden": true` (docs/access.md).' },
+      remedy: { advice: 'Give unreleased items `"hidden": true` (docs/build/access.md).' },
     },
   ];
 };
@@ -221,7 +221,7 @@ const checkEncryption: Check = ({ cluster }) =>
       meaning: "Keys and buyers' tokens can be read in transit.",
       remedy: {
         advice:
-          "Start it with --tls-cert and --tls-key, or name the proxy that terminates TLS with --trust-proxy (docs/tls.md).",
+          "Start it with --tls-cert and --tls-key, or name the proxy that terminates TLS with --trust-proxy (docs/operate/https-and-proxies.md).",
       },
     }));
 
@@ -240,7 +240,7 @@ const checkCertificateExpiry: Check = (facts) =>
 const checkArchiveEnabled: Check = ({ cluster, isStaging }) => {
   const advice = isStaging
     ? "This is a staging copy, which cannot have an archive. Take no real orders with it."
-    : "Start it with --archive (docs/backups.md).";
+    : "Start it with --archive (docs/operate/backups.md).";
   const lacking = cluster.processes.filter(
     (row) => row.role === "order" && row.position !== undefined && row.life === "ready" && !row.archive,
   );
@@ -279,7 +279,8 @@ const checkArchiveDisk: Check = ({ isArchiveBesideData }) => {
       title: "The archive shares a disk with the data",
       meaning: "The archive can undo a mistake, but a failure of that disk would destroy both.",
       remedy: {
-        advice: "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/backups.md).",
+        advice:
+          "Set `archive` to a directory on another disk, or to s3://BUCKET/PATH (docs/operate/backups.md).",
       },
     },
   ];
@@ -308,7 +309,7 @@ const checkDiskSpace: Check = ({ cluster: { disks = [] } }) =>
     title: `The disk of ${hostText(disk)} is running out of space`,
     meaning: `It has ${diskUsageText(disk)}. A full disk stops orders.`,
     remedy: {
-      advice: `Enlarge the disk, or ${areInodesLow(disk) ? "delete files of other programs" : "free some space"} (docs/troubleshooting.md).`,
+      advice: `Enlarge the disk, or ${areInodesLow(disk) ? "delete files of other programs" : "free some space"} (docs/operate/troubleshooting.md).`,
     },
   }));
 

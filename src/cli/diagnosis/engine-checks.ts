@@ -18,8 +18,8 @@ export interface EngineFacts {
 export type CheckOf<Facts> = (facts: Facts) => readonly Problem[];
 type Check = CheckOf<EngineFacts>;
 
-const etcdSteps = "docs/reference/hosts.md#replace-an-etcd-member";
-const postgresSteps = "docs/configuration.md#the-log-on-postgresql";
+const etcdSteps = "docs/operate/several-machines.md#replace-an-etcd-member";
+const postgresSteps = "docs/reference/configuration.md#the-log-on-postgresql";
 
 function engineFinding(
   severity: Problem["severity"],
@@ -132,7 +132,7 @@ const checkEngineLogin: Check = ({ cluster, engineServers, isEnginePasswordUnuse
     cluster.engine === "etcd"
       ? [
           "etcd",
-          `Create its users, and run \`${etcdctlOf(engineServers)} auth enable\` (docs/configuration.md#the-log-on-etcd).`,
+          `Create its users, and run \`${etcdctlOf(engineServers)} auth enable\` (docs/reference/configuration.md#the-log-on-etcd).`,
         ]
       : [
           "PostgreSQL",
@@ -156,7 +156,9 @@ const checkEngineReplication: Check = ({ cluster }) => {
       title: "PostgreSQL has no standby (replication=none)",
       meaning:
         "Orders stop while it is down. If it loses data, the market must be restored, and the newest orders survive only on the hosts' disks.",
-      remedy: { advice: "Add a synchronous standby, and remove the option (docs/configuration.md)." },
+      remedy: {
+        advice: "Add a synchronous standby, and remove the option (docs/reference/configuration.md).",
+      },
     },
   ];
 };
@@ -172,7 +174,7 @@ const checkEngineEncryption: Check = ({ cluster: { engineTransport } }) => {
       title: `This host reaches PostgreSQL ${isPlain ? "without TLS" : "with TLS, but accepts any certificate"}`,
       meaning: isPlain ? "Orders can be read in transit." : "Another machine could pose as the server.",
       remedy: {
-        advice: `Unless the network is private, ${isPlain ? "enable TLS on the server, and " : ""}write sslmode=verify-full in the address (docs/configuration.md).`,
+        advice: `Unless the network is private, ${isPlain ? "enable TLS on the server, and " : ""}write sslmode=verify-full in the address (docs/reference/configuration.md).`,
       },
     },
   ];
@@ -187,7 +189,7 @@ const checkEngineAuthority: Check = ({ cluster }) => {
       severity: "notice",
       title: "This host ignores PGSSLROOTCERT",
       meaning: "It may accept a server that psql refuses.",
-      remedy: { advice: "Add sslrootcert=FILE to the address (docs/configuration.md)." },
+      remedy: { advice: "Add sslrootcert=FILE to the address (docs/reference/configuration.md)." },
     },
   ];
 };

@@ -33,7 +33,7 @@ export function lostLogAdvice(data: string, cluster: ClusterStatus): readonly st
     .filter(({ role, position = 0 }) => role === "order" && position > 0)
     .toSorted((a, b) => (b.position ?? 0) - (a.position ?? 0));
   if (best === undefined)
-    return ["No running replica has data. Restore the archive or a backup (docs/backups.md)."];
+    return ["No running replica has data. Restore the archive or a backup (docs/operate/backups.md)."];
   const market = describeDeployment(data, cluster);
   return recoverOrElse(market, [
     `Restore the market from ${best.name}, which has the highest position of the running replicas. The newest orders may be missing.`,

@@ -57,5 +57,5 @@ test("the message and the manual name the versions that the prebuilt libraries n
   const page = (path: string): string => readFileSync(inRepository(path), "utf8");
   assert.ok(page("README.md").includes(`glibc ${prebuiltNeeds.glibc}`));
   for (const needed of [`glibc ${prebuiltNeeds.glibc}`, `GLIBCXX_${prebuiltNeeds.glibcxx}`])
-    assert.ok(page("docs/install.md").includes(needed), needed);
+    assert.ok(page("docs/start/install.md").includes(needed), needed);
 });

@@ -24,7 +24,7 @@ function causeAndRemedy(glibc: string | undefined): readonly string[] {
   if (glibc.localeCompare(prebuiltNeeds.glibc, "en", { numeric: true }) < 0)
     return [
       `This system has glibc ${glibc}, but the prebuilt library needs ${prebuiltNeeds.glibc} or newer.`,
-      "Use a newer system, such as Debian 12, Ubuntu 22.04 or RHEL 9, or a container (docs/containers.md).",
+      "Use a newer system, such as Debian 12, Ubuntu 22.04 or RHEL 9, or a container (docs/operate/containers.md).",
     ];
   return [
     `This system's glibc ${glibc} is new enough. Check that its libstdc++ has GLIBCXX_${prebuiltNeeds.glibcxx}, which the prebuilt library needs too.`,

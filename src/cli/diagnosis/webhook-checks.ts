@@ -80,7 +80,7 @@ function checkLag({ id, status, behindSeconds = 0 }: WebhookFacts): Problem | un
   return warning(
     `Webhook ${id} is behind`,
     `Its oldest undelivered change is ${Math.round(behindSeconds / 60)} minutes old.`,
-    "Check that its receiver is reachable and responds quickly. A webhook with fewer --types or more --concurrency is faster (docs/webhooks.md).",
+    "Check that its receiver is reachable and responds quickly. A webhook with fewer --types or more --concurrency is faster (docs/build/webhooks.md).",
   );
 }
 
@@ -96,7 +96,7 @@ function checkOffers(webhook: WebhookFacts, offerSeconds: readonly number[]): Pr
     `Offers would expire before they reach webhook ${webhook.id}`,
     `It is ${lag} s behind, and the shortest offer of a waiting list lasts ${Math.min(...expiring)} s.`,
     (webhook.failing?.length ? "Failing changes count as lag, so retry or skip them first.\n" : "") +
-      `Pause the offers until it has caught up (docs/waiting-lists.md), or give them their own webhook: ${quoteCommand("webhook", "add URL --types hold.offered --concurrency 64")}.`,
+      `Pause the offers until it has caught up (docs/build/waiting-lists.md), or give them their own webhook: ${quoteCommand("webhook", "add URL --types hold.offered --concurrency 64")}.`,
   );
 }
 

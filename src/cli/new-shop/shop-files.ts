@@ -28,7 +28,7 @@ const settingsFileText = ({ cardRefunds }: ShopChoices): string => `{
 }
 `;
 
-/** Patterns for `.gitignore`. The last two match the files that docs/upgrade.md has the operator create. */
+/** Patterns for `.gitignore`. The last two match the files that docs/operate/upgrade.md has the operator create. */
 export const secretPatterns: readonly string[] = [
   `/${shopPaths.data}/`,
   `/${shopPaths.archive}/`,

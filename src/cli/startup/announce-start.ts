@@ -102,9 +102,9 @@ export function startWarnings(
   const problem = fileSystemProblem(directory);
   return [
     flags.dialect && missingItemsWarning(flags.dialect, market),
-    problem && `Warning for the data directory: ${problem} (see docs/operations.md).`,
+    problem && `Warning for the data directory: ${problem} (see docs/operate/deploy.md).`,
     url !== undefined && ignoresAuthorityVariable(url)
-      ? "PGSSLROOTCERT is ignored, so this host may accept a server that psql refuses. Add sslrootcert=FILE to the address (docs/configuration.md)."
+      ? "PGSSLROOTCERT is ignored, so this host may accept a server that psql refuses. Add sslrootcert=FILE to the address (docs/reference/configuration.md)."
       : undefined,
     ...(flags.log.engine === "course" ? courseWarnings(flags) : []),
     host !== undefined && tokenFile !== undefined && flags["auto-restore"]

@@ -166,7 +166,7 @@ export function courseWarnings({
     `\n*** UNSAFE, for teaching: this market runs the protocol of the published course system ${protocol}. ***\n` +
     "When a process dies or pauses at the wrong moment, such a protocol loses confirmed orders, takes stock without\n" +
     "an order or shows stale items, and some oversell without any failure. Follow it with `watch --requests`;\n" +
-    "docs/course/published-protocol.md explains its faults. Do not keep real data in it.\n";
+    "docs/course/published-protocols.md explains its faults. Do not keep real data in it.\n";
   if (dialect === undefined || dialect === protocol) return [unsafe];
   const advice = `To run its own protocol, start a new market with \`--protocol ${dialect}\`.`;
   return [unsafe, `--dialect ${dialect} does not change the protocol. ${advice}`];

@@ -31,8 +31,8 @@ describe("the --market flag", () => {
     assert.equal((await chooseMarket(file)).items[0]?.priceMinor, 450);
   });
 
-  test("--market accepts the example file in docs/market-files.md", async () => {
-    const guide = readFileSync(new URL("../../../docs/market-files.md", import.meta.url), "utf8");
+  test("--market accepts the example file in docs/build/market-files.md", async () => {
+    const guide = readFileSync(new URL("../../../docs/build/market-files.md", import.meta.url), "utf8");
     writeFileSync(file, /^```json\n([\s\S]*?)^```/m.exec(guide)?.[1] ?? "");
     assert.equal((await chooseMarket(file)).name, "garden");
   });

@@ -54,7 +54,7 @@ async function readMarketFile(path: string): Promise<Uint8Array> {
   const mebibytes = marketFileBytesMax / 1024 / 1024;
   throw usageFailure(
     `${path} has more than ${mebibytes} MiB, the limit for a market file.`,
-    "Create the market with some of its items, and add the others with `POST` requests (docs/market-files.md).",
+    "Create the market with some of its items, and add the others with `POST` requests (docs/build/market-files.md).",
   );
 }
 

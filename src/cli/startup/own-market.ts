@@ -51,7 +51,7 @@ export function requireChosenAccess(flags: Flags, directory: string): void {
   if (!isExposedWithoutChoice(flags) || !isAccessUnchosen(flags, directory)) return;
   throw usageFailure(
     `The market in ${directory} is open, and with --host ${flags.host} other machines could take its stock without paying.`,
-    "Start it once with --access shop, after which orders need a key (docs/access.md), or with --access open to leave it open.",
+    "Start it once with --access shop, after which orders need a key (docs/build/access.md), or with --access open to leave it open.",
     "The market stores your answer. Nothing was changed.",
   );
 }
@@ -61,7 +61,7 @@ export function requireAccessToJoin(flags: Flags, directory: string, market: Mar
   if (!isExposedWithoutChoice(flags) || !isUnchosen(flags, directory, market)) return;
   throw usageFailure(
     `The market "${market.name}" may be open, and with --host ${flags.host} other machines could then take its stock without paying.`,
-    "Join it with --min-access shop, after which orders need a key (docs/access.md), or with --access open to leave it open.",
+    "Join it with --min-access shop, after which orders need a key (docs/build/access.md), or with --access open to leave it open.",
   );
 }
 

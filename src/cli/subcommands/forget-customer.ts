@@ -37,7 +37,7 @@ async function reportOpenMoney(flags: Flags, customer: string | undefined): Prom
   const open = found.filter(({ need }) => need);
   if (open.length > 0 && !flags.json)
     console.error(
-      `${open.map(describeOpenRefund).join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/payouts.md).`,
+      `${open.map(describeOpenRefund).join("\n")}\nNo program can pay these after the erasure. Check them at your provider, and settle them by hand (docs/build/payouts.md).`,
     );
   for (const unpaid of found.filter(({ need }) => !need))
     console.error(

@@ -13,7 +13,7 @@ const limitFlag = (placeholder: string, help: string) =>
 
 export const accessSubcommands = {
   access: {
-    summary: "show or change what strangers and buyers may do, see docs/access.md",
+    summary: "show or change what strangers and buyers may do, see docs/build/access.md",
     operands: [`[${accessKinds.join("|")}]`],
     flags: {
       data,
@@ -33,7 +33,7 @@ export const accessSubcommands = {
     ],
   },
   key: {
-    summary: "give programs their own keys, see docs/access.md",
+    summary: "give programs their own keys, see docs/build/access.md",
     operands: ["add|list|revoke|resume", "[NAME|ID]"],
     flags: { data, json, scope: texts(scopes.join("|"), "for `add`: what the key may do") },
     notes: [

@@ -21,6 +21,8 @@ export const customerSubcommands = {
       data,
       json,
     },
-    notes: ["Orders and sums stay. docs/erasure.md says for how long logs and backups still have the name."],
+    notes: [
+      "Orders and sums stay. docs/office/erase-a-customer.md says for how long logs and backups still have the name.",
+    ],
   },
 } satisfies Record<string, Subcommand>;

@@ -31,7 +31,7 @@ const answer = texts("ID=VALUE", "answer a question that an earlier run has prin
 const fileNote =
   "The market must be running. FILE is an .xlsx workbook or a text file, such as CSV. Give `-` as FILE to read standard input.";
 const stockNote =
-  "This command changes only the stock. A file can be ambiguous, for example if two columns could be the quantity. Bazaar then prints a question, and changes nothing until you run the command again with the flag that answers it. docs/files.md has examples.";
+  "This command changes only the stock. A file can be ambiguous, for example if two columns could be the quantity. Bazaar then prints a question, and changes nothing until you run the command again with the flag that answers it. docs/office/import-files.md has examples.";
 
 export const importSubcommands = {
   import: {
@@ -49,7 +49,7 @@ export const importSubcommands = {
     },
     notes: [
       fileNote,
-      "Files of Shopify, WooCommerce, Magento, Square, Wix and other shops are recognised. docs/files.md has examples.",
+      "Files of Shopify, WooCommerce, Magento, Square, Wix and other shops are recognised. docs/office/import-files.md has examples.",
     ],
   },
   receive: {

@@ -7,7 +7,7 @@ import { admissionPacingModes, saleLimits } from "./tables.ts";
 
 export const saleSubcommands = {
   sale: {
-    summary: "sell items through a waiting room, see docs/waiting-room.md",
+    summary: "sell items through a waiting room, see docs/build/waiting-room.md",
     operands: ["create|list|show|pace|pause|resume|end", "[NAME]"],
     flags: {
       item: texts("NAME", "for `create`: an item of the sale; may be repeated"),

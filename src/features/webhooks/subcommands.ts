@@ -6,7 +6,7 @@ import { secretOverlapSeconds } from "./overlap.ts";
 
 export const webhookSubcommands = {
   webhook: {
-    summary: "send the changes of the market to a URL, see docs/webhooks.md",
+    summary: "send the changes of the market to a URL, see docs/build/webhooks.md",
     operands: ["add|list|move|remove|resume|retry|skip|rotate", "[URL|ID]", "[URL|CHANGE]"],
     flags: {
       types: text(

@@ -24,5 +24,5 @@ export interface Subcommand<Given extends Flags = Flags> {
 /** `data`, `config` and `json` below are the flags that most subcommands have. */
 export const data = text("DIR", "the market's data directory", "data");
 /** `--config` is added automatically to every subcommand that has `--data`. */
-export const config = text("FILE", "read settings from this JSON file, see docs/configuration.md");
+export const config = text("FILE", "read settings from this JSON file, see docs/reference/configuration.md");
 export const json = toggle("print JSON");

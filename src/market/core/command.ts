@@ -60,7 +60,7 @@ interface CommandBehaviour<C, Replies, Refusals, Changes> {
   affects(command: C, writeSet: WriteSet): void;
   /**
    * Returns the items that the front-end *claims*: it stops serving them from its cache before it sends the command.
-   * The leader then need not wait for that front-end to acknowledge their invalidation (docs/design/caches.md). Define
+   * The leader then need not wait for that front-end to acknowledge their invalidation (docs/internals/caches.md). Define
    * `claims` only if the command normally changes just the items that it names.
    */
   claims?(command: C): readonly ItemReference[];

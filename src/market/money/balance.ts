@@ -1,6 +1,6 @@
 /**
  * Says who owes whom how much for a purchase, or that this is not known. Replies, lists, reports and the back office
- * show this answer, and compute none of their own. docs/payouts.md#who-owes-whom has examples.
+ * show this answer, and compute none of their own. docs/build/payouts.md#who-owes-whom has examples.
  */
 import type { OrderNumber } from "../../lib/units.ts";
 import { eventsOfKind } from "../tables/order-events.ts";

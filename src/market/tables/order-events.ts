@@ -106,7 +106,7 @@ export const movementFields = {
   formerMethod: optional(8, choice(bookedMethods)),
 };
 
-/** docs/payouts.md explains the outcomes and their reasons. */
+/** docs/build/payouts.md explains the outcomes and their reasons. */
 export const payoutOutcomes = ["settled", "failed", "refused", "shortfall", "unknown"] as const;
 export const payoutReasons = [
   "exceeds-payments",

@@ -94,7 +94,7 @@ function restoreSteps(config: OrderConfig, market: Market): string {
   const onEngine = [
     "Run the first command on every host. NEW_LOG is the engine's address with a new name, as in etcd://HOSTS/second or",
     "postgres://HOSTS/DATABASE?name=second. If you chose a --host-name, pass it to `restore` too.",
-    "The other hosts then use --join with that address, and an empty data directory. See docs/several-machines.md.",
+    "The other hosts then use --join with that address, and an empty data directory. See docs/operate/several-machines.md.",
   ];
   const folder = archive && quoteForShell(`${archive.location.replace(/\/+$/, "")}/${cluster}`);
   if (position === 0 && !isOnlyCopy(config))

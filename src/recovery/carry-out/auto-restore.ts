@@ -62,7 +62,8 @@ export async function autoRestore(
     await raiseWarning(notes, warningName, {
       title: "was restored automatically",
       meaning: `The data directory was empty, and ${marketLocation} ended at ${isoTime(lastMs)}. Later orders are lost, and their units are on sale again.`,
-      advice: "Compare the orders with your payments, and resume keys, sales and webhooks (docs/backups.md).",
+      advice:
+        "Compare the orders with your payments, and resume keys, sales and webhooks (docs/operate/backups.md).",
     });
     await restoreInto({ ...target, directory: data }, source, output);
   }).catch((error: unknown) => {

@@ -72,7 +72,7 @@ async function checkOrRestore(path: string, flags: Flags, output: RestoreOutput)
     const advice = await createMarket(source, flags, output);
     if (!isArchiveLocation(path))
       output.say(
-        `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/erasure.md).`,
+        `Any customers who were erased after ${source.origin.begun} are in this market again. Erase them again before you resume webhooks (docs/office/erase-a-customer.md).`,
       );
     return advice;
   } finally {

@@ -2,7 +2,7 @@
  * Membership changes (Ongaro's thesis, 4.1, with the correction of 2015). A change adds or removes one voter at a
  * time, begins only when the previous change is committed, and not before the leader has committed an entry of its
  * own term. So any two configurations that can be in force at the same time have overlapping majorities.
- * docs/design/membership.md explains why the rules that rest on majorities stay true.
+ * docs/internals/membership.md explains why the rules that rest on majorities stay true.
  *
  * A leader never removes itself: it transfers leadership, and its successor removes it. So a leader is always a voter
  * by its own log.

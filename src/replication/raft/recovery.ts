@@ -25,7 +25,7 @@
  * disk. A group of three with two lost disks cannot recover this way: an operator must decide.
  *
  * The leader takes the list of voters from its own log, once a membership entry of its own term is committed
- * (docs/design/membership.md).
+ * (docs/internals/membership.md).
  *
  * The incarnation number comes from the wall clock. If the clock was set back, the peers report that they have seen a
  * newer incarnation, and the replica restarts with a higher number.

@@ -1,6 +1,6 @@
 /**
- * Parses the manual's table of contents from docs/README.md, which has a heading for each kind of reader, and a table
- * of pages under each heading.
+ * Parses the manual's table of contents from its indexes. docs/README.md lists a folder for each kind of reader, and
+ * each folder's README.md lists its pages.
  */
 import { posix } from "node:path";
 import { lexer, type MarkedToken } from "marked";
@@ -27,24 +27,21 @@ export interface Section {
 export const resolveLinkPath = (from: string, target: string): string =>
   posix.join(posix.dirname(from), target);
 
-/**
- * Parses the table of contents. Each second-level heading starts a section, and each table row that begins with a link
- * lists a page.
- */
-export function parseContents(markdown: string): readonly Section[] {
-  const sections: { readonly title: string; readonly entries: ContentsEntry[] }[] = [];
-  for (const token of lexer(markdown) as MarkedToken[]) {
-    if (token.type === "heading" && token.depth === 2) sections.push({ title: token.text, entries: [] });
-    if (token.type !== "table") continue;
-    for (const [cell, about] of token.rows) {
+/** The pages that the index at `path` lists: one for each table row that begins with a link. */
+function listedPages(path: string, markdown: string): readonly ContentsEntry[] {
+  return (lexer(markdown) as MarkedToken[])
+    .flatMap((token) => (token.type === "table" ? token.rows : []))
+    .flatMap(([cell, about]) => {
       const link = cell?.tokens[0] as MarkedToken | undefined;
-      if (link?.type === "link")
-        sections.at(-1)?.entries.push({
-          path: resolveLinkPath(contentsPath, link.href),
-          title: link.text,
-          topics: about?.text,
-        });
-    }
-  }
-  return sections;
+      if (link?.type !== "link") return [];
+      return { path: resolveLinkPath(path, link.href), title: link.text, topics: about?.text };
+    });
+}
+
+/** Returns a section for each folder. Its first entry is the folder's index. `read` returns the text at a path. */
+export function parseContents(read: (path: string) => string): readonly Section[] {
+  return listedPages(contentsPath, read(contentsPath)).map(({ path, title }) => ({
+    title,
+    entries: [{ path, title: `${title}: overview` }, ...listedPages(path, read(path))],
+  }));
 }

@@ -3,7 +3,7 @@
 export interface Crawl {
   /** The body of every reply, by its path. */
   readonly pages: ReadonlyMap<string, string>;
-  /** The links that have an anchor, such as `/docs/api.md#errors`. */
+  /** The links that have an anchor, such as `/docs/build/api.md#errors`. */
   readonly anchorLinks: readonly string[];
   /** The links whose page is not served, or lacks the anchor. */
   readonly deadLinks: readonly string[];

@@ -26,7 +26,7 @@ test("a browser gets a start page that lists the running processes, and all its 
   const { pages, anchorLinks, deadLinks } = await crawlPages(world.url);
   assert.deepEqual(deadLinks, []);
   assert.ok(anchorLinks.length > 0);
-  for (const path of ["/api/stocks", "/openapi.html", "/README.md", "/docs/client.md"])
+  for (const path of ["/api/stocks", "/openapi.html", "/README.md", "/docs/build/client.md"])
     assert.ok(pages.has(path), path);
 });
 
@@ -45,7 +45,7 @@ test("the manual serves a start page with working links at /api/, without exposi
 });
 
 test("the start page and the manual's pages contain no scripts, and load no external resources", async () => {
-  for (const path of ["/", "/api/", "/docs/client.md", "/README.md"]) {
+  for (const path of ["/", "/api/", "/docs/build/client.md", "/README.md"]) {
     const reply = await fetchAsBrowser(path);
     const page = await reply.text();
     const policy = reply.headers.get("content-security-policy") ?? "";
@@ -61,7 +61,7 @@ test("every page of the manual has a search box, which leads to one static page 
   const reply = await fetchAsBrowser("/search.html");
   assert.match(reply.headers.get("content-security-policy") ?? "", /; script-src( 'sha256-\S+')+$/);
   const results = await reply.text();
-  for (const path of ["/", "/api/", "/docs/design/caches.md", "/api/-/openapi.html", "/search.html"]) {
+  for (const path of ["/", "/api/", "/docs/internals/caches.md", "/api/-/openapi.html", "/search.html"]) {
     const page = await fetchAsBrowser(path);
     const [, action] = /<form role="search" action="([^"]+)"/.exec(await page.text()) ?? [];
     const found = await fetchAsBrowser(new URL(`${action}?q=<b>${path}`, page.url).href);
@@ -85,7 +85,7 @@ test("the start page is shown even if the supervisor does not answer", async () 
 });
 
 test("clients other than browsers get 404 for HTML pages, and every client gets 404 for unknown pages", async () => {
-  for (const path of ["/", "/api", "/README.md", "/docs/client.md", "/search.html"]) {
+  for (const path of ["/", "/api", "/README.md", "/docs/build/client.md", "/search.html"]) {
     const reply = await fetch(world.url + path, { headers: { accept: "*/*" } });
     assert.equal(reply.status, 404, path);
     assert.match(await reply.text(), /"reason":"not-found"/);
@@ -105,14 +105,14 @@ test("clients other than browsers get 404 for HTML pages, and every client gets 
 });
 
 test("a manual page embeds its image, and its sidebar shows the table of contents with the current section open", async () => {
-  const page = await (await fetchAsBrowser("/docs/run-a-sale.md")).text();
+  const page = await (await fetchAsBrowser("/docs/build/run-a-sale.md")).text();
   assert.match(page, /<h1 id="run-a-sale">Run a sale<\/h1>.*<img src="data:image\/png;base64,iVBOR/s);
   const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
   assert.deepEqual(
     Array.from(side.matchAll(/<details( open)?><summary>(\w+)/g), ([, open = "", title]) => title + open),
-    ["Start", "Course", "Build", "Sell open", "Office", "Operate", "Reference", "Design"],
+    ["Start", "Course", "Build open", "Office", "Operate", "Reference", "Internals"],
   );
-  assert.match(side, /href="..\/docs\/run-a-sale.md" aria-current="page"/);
+  assert.match(side, /href="..\/..\/docs\/build\/run-a-sale.md" aria-current="page"/);
 });
 
 test("the manual is rendered once and then cached, but a failed rendering is retried at the next request", async () => {
@@ -144,8 +144,8 @@ test("a visitor without an API key sees the manual but no processes with `--acce
   const start = await (await fetchAsBrowser(shop.url)).text();
   assert.match(start, /keeps the stock and orders of a shop.*href="office\/"/s);
   assert.doesNotMatch(start, /Processes|“stocks”/);
-  for (const path of ["/docs/client.md", "/search.html?q=key"])
+  for (const path of ["/docs/build/client.md", "/search.html?q=key"])
     assert.equal((await fetchAsBrowser(shop.url + path)).status, 200, path);
-  for (const path of ["/", "/docs/client.md", "/search.html?q=key"])
+  for (const path of ["/", "/docs/build/client.md", "/search.html?q=key"])
     assert.equal((await fetchAsBrowser(hidden.url + path)).status, 401, path);
 });

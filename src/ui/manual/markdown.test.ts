@@ -59,8 +59,8 @@ test("in a table with long text, each cell carries its column heading for displa
   assert.match(table("word ".repeat(20)), /"table text".*<td align="right" data-label="a &quot;b&quot;">1</s);
 });
 
-test("an anchor keeps an old address working, and a link in raw HTML stays text", () => {
+test("a link in raw HTML stays text", () => {
   const links = { isPage: () => true, picture: () => undefined };
-  const { html } = renderMarkdown('<a id="old"></a>Text <a id="x" href="y">', links);
-  assert.equal(html, '<p><a id="old"></a>Text &lt;a id=&quot;x&quot; href=&quot;y&quot;&gt;</p>\n');
+  const { html } = renderMarkdown('Text <a id="x" href="y">', links);
+  assert.equal(html, "<p>Text &lt;a id=&quot;x&quot; href=&quot;y&quot;&gt;</p>\n");
 });

@@ -27,7 +27,7 @@ export interface LinkResolver {
   picture(target: string): string | undefined;
 }
 
-function headingAnchor(heading: string): string {
+export function headingAnchor(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N}\s_-]/gu, "")
@@ -36,11 +36,10 @@ function headingAnchor(heading: string): string {
 
 /**
  * Renders raw HTML found in Markdown. `<details>` and `<summary>` are kept, because the lessons hide their answers with
- * them, and so are anchors, which let a link point into a section. Comments are removed, and all other HTML is escaped.
+ * them. Comments are removed, and all other HTML is escaped.
  */
 function sanitizeRawHtml(source: string): string {
   if (/^<!--(?:(?!-->).)*-->\s*$/s.test(source)) return "";
-  if (/^(<a id="[\w-]+">|<\/a>)$/.test(source)) return source;
   return escapeHtml(source).replace(/&lt;(\/?(?:details|summary))&gt;/g, "<$1>");
 }
 

@@ -79,10 +79,12 @@ function renderPreviousNextLinks(sections: readonly Section[], current: string, 
  * left out.
  */
 export function renderManual(folder: URL): Manual {
-  const isInstalled = ({ path }: ContentsEntry): boolean => existsSync(new URL(path, folder));
+  const isInstalled = ({ path }: { readonly path: string }): boolean => existsSync(new URL(path, folder));
+  const readIndex = (path: string): string =>
+    isInstalled({ path }) ? readFileSync(new URL(path, folder), "utf8") : "";
   const contents = { path: contentsPath, title: "Manual" };
   if (!isInstalled(contents)) return { sections: [], pages: new Map() };
-  const sections = parseContents(readMarkdown(folder, contents)).map(({ title, entries }) => {
+  const sections = parseContents(readIndex).map(({ title, entries }) => {
     return { title, entries: entries.filter(isInstalled) };
   });
   const all = [contents, ...sections.flatMap(({ entries }) => entries)];

@@ -19,14 +19,14 @@ const search = loadSearchFunction(htmlAt("search.html"));
 
 test('searching the manual for a common term, such as "refund", ranks a heading of the matching guide first', () => {
   for (const [query, expected] of Object.entries({
-    refund: "docs/refunds-and-exchanges.md",
-    backup: "docs/backups.md",
-    upgrade: "docs/upgrade.md",
-    HTTPS: "docs/tls.md",
-    WSL: "docs/install.md",
-    "disk full": "docs/troubleshooting.md",
-    "API key": "docs/access.md",
-    webho: "docs/webhooks.md",
+    refund: "docs/office/refunds-and-exchanges.md",
+    backup: "docs/operate/backups.md",
+    upgrade: "docs/operate/upgrade.md",
+    HTTPS: "docs/operate/https-and-proxies.md",
+    WSL: "docs/start/install.md",
+    "disk full": "docs/operate/troubleshooting.md",
+    "API key": "docs/build/access.md",
+    webho: "docs/build/webhooks.md",
   })) {
     const [path = "", anchor] = search(query)[0]?.id.split("#") ?? [];
     assert.equal(path, expected, query);
@@ -40,11 +40,11 @@ test("a filler word such as `after` is searched for if it is the whole query", (
 
 test("a question in everyday words finds its answer among the first three results", () => {
   for (const [query, expected] of Object.entries({
-    "how long is a cart reserved": "docs/holds.md#holds",
-    "restock a product": "docs/stock.md#restock-an-item",
-    "retry after timeout duplicate order": "docs/retries.md#retries-and-errors",
-    "what do I do when the port is in use": "docs/troubleshooting.md#the-port-is-in-use",
-    "how can I cancel an order": "docs/orders.md#cancel-an-order",
+    "how long is a cart reserved": "docs/build/holds.md#holds",
+    "restock a product": "docs/build/stock.md#restock-an-item",
+    "retry after timeout duplicate order": "docs/build/retries.md#retries-and-errors",
+    "what do I do when the port is in use": "docs/operate/troubleshooting.md#the-port-is-in-use",
+    "how can I cancel an order": "docs/build/orders.md#cancel-an-order",
   })) {
     const best = search(query)
       .slice(0, 3)
@@ -59,7 +59,7 @@ test("searching for an identifier, such as a flag or metric name, finds its refe
     "--ignore-arch": "docs/reference/commands.md#up",
     "hold-changed": "docs/reference/errors.md#",
     bazaar_lease_held: "docs/reference/metrics.md#",
-    "Idempotency-Key": "docs/api.md#repeating-requests-safely",
+    "Idempotency-Key": "docs/build/api.md#repeating-requests-safely",
   })) {
     const hits = search(query);
     assert.ok(

@@ -30,7 +30,7 @@ export function createSearch(
   const words = (text: string): string[] => text.match(/[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu) ?? [];
   const parts = (text: string): string[] => words(text.replace(/[-_]/g, " "));
   /** Matches the paths of reference and background pages, which rank below the guides. */
-  const background = /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|docs\/(reference|design|course|published))/;
+  const background = /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|docs\/(reference|internals|course|\w+\/README))/;
   /** Matches the filler words of a question. In a heading, they would outweigh the words that name the subject. */
   const stopWord = /^(a|after|an|and|are|can|do|does|for|how|i|in|is|it|long|my|of|the|to|what|when|why)$/i;
   const index = new Index<Passage>({

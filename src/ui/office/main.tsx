@@ -17,7 +17,7 @@ import { watchKey } from "./watch-key.ts";
 
 /** The API's base path. It is derived from the page's URL, because a reverse proxy may add a path prefix. */
 const apiBasePath = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
-const manualUrl = apiBasePath.replace("/api/-/", "/docs/back-office.md");
+const manualUrl = apiBasePath.replace("/api/-/", "/docs/office/back-office.md");
 const sessionStorageKey = `bazaar key for ${apiBasePath}`;
 
 /**

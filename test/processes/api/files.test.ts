@@ -1,7 +1,7 @@
 /** Tests importing and exporting item files on a real market, including imports during which processes are killed. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,6 +16,7 @@ import {
   sheetXml,
 } from "../../../src/imports/read/xlsx/workbook.test-support.ts";
 import { quoteForShell } from "../../../src/lib/quote-for-shell.ts";
+import { readSection } from "../../../src/ui/manual/read-section.test-support.ts";
 import { isFullDepth, shareMarket, startMarket, temporaryDirectory } from "../market.test-support.ts";
 
 const sharedMarket = shareMarket({ frontends: 2, catalogs: 1 });
@@ -274,7 +275,7 @@ test("a delivery that the command line and several clients send at once is added
 });
 
 test("the guide's examples of `import`, `receive` and `count` print what the guide shows, and change what it says", async () => {
-  const guides = readFileSync(new URL("../../../docs/files.md", import.meta.url), "utf8");
+  const guides = readSection("docs/office/import-files.md");
   for (const [, name = "", text = ""] of guides.matchAll(/`(\w+\.csv)`:\n\n```csv\n(.*?)```/gs))
     writeTestFile(name, text);
   const codes = [];

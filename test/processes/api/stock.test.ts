@@ -312,8 +312,8 @@ test("products, customers' purchase counts, bundles, locations and a changed hol
   );
 });
 
-test("a market created from the example with bundles in docs/market-files.md can be restarted, and passes `shop` and `verify`", async (t) => {
-  const page = readFileSync(new URL("../../../docs/market-files.md", import.meta.url), "utf8");
+test("a market created from the example with bundles in docs/build/market-files.md can be restarted, and passes `shop` and `verify`", async (t) => {
+  const page = readFileSync(new URL("../../../docs/build/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;
   const small = await startMarket(t, { standalone: true, definition });

@@ -1,4 +1,4 @@
-/** Tests webhook deliveries to the example receiver in docs/webhooks.md, while real processes are killed. */
+/** Tests webhook deliveries to the example receiver in docs/build/webhooks.md, while real processes are killed. */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { createServer } from "node:http";

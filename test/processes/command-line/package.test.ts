@@ -74,9 +74,9 @@ test("the npm package contains the documentation, the sources, LICENSE and NOTIC
     "README.md",
     "GUARANTEES.md",
     "deploy/bazaar.service",
-    "docs/client.md",
+    "docs/build/client.md",
     "docs/dashboard.json",
-    "docs/course/1-durable.md",
+    "docs/course/1-everything-dies.md",
     "src/lib/assert.ts",
   ]) {
     assert.ok(files.includes(name), name);
@@ -129,7 +129,9 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
   mkdirSync(project);
   symlinkSync(root, join(shop.directory, "bazaar"));
   const [, commands] =
-    /^## Installation.*?^```sh\n(.*?)\n```/ms.exec(readFileSync(join(root, "docs/client.md"), "utf8")) ?? [];
+    /^## Installation.*?^```sh\n(.*?)\n```/ms.exec(
+      readFileSync(join(root, "docs/build/client.md"), "utf8"),
+    ) ?? [];
   await shop.run(
     `set -e; cd shop; echo {} > package.json; ${commands} ${fastInstallFlags}`,
     installTimeoutMs,
@@ -153,7 +155,7 @@ test("the bazaar-client package installs without dependencies, is under 1 MB, an
 });
 
 test("the programs of the guide to one's own shop also compile as TypeScript", async () => {
-  const guide = readFileSync(join(root, "docs/own-shop.md"), "utf8");
+  const guide = readFileSync(join(root, "docs/build/own-shop.md"), "utf8");
   const programs = [...guide.matchAll(/`([\w-]+)\.mjs`[^`]*(?:`npx[^`]*`[^`]*)?^```js\n([\s\S]*?)^```/gm)];
   assert.equal(programs.length, guide.split("```js\n").length - 1);
   const files = programs.map(([, name, code = ""]) => {
@@ -232,8 +234,8 @@ test("a market started from the installed package serves its manual, and every e
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
-test("the example test in docs/test-your-shop.md passes, and its client has a type that is compatible with bazaar-client", async () => {
-  const guide = readFileSync(join(root, "docs/test-your-shop.md"), "utf8");
+test("the example test in docs/build/test-your-shop.md passes, and its client has a type that is compatible with bazaar-client", async () => {
+  const guide = readFileSync(join(root, "docs/build/test-your-shop.md"), "utf8");
   const [, example = ""] = /^```js\n(.*?)^```/ms.exec(guide) ?? [];
   writeFileSync(join(terminal.directory, "checkout.test.mjs"), example);
   assert.match(

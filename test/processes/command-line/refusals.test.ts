@@ -112,7 +112,7 @@ test("`up` refuses a port that is in use, and flags that contradict the existing
   assertRefused(
     await again("--market", file),
     '"garden" was created with different items',
-    "`POST /plants` .* `PATCH /plants/NAME` .*docs/market-files\\.md",
+    "`POST /plants` .* `PATCH /plants/NAME` .*docs/build/market-files\\.md",
   );
   await market.up({});
   assert.equal((await market.status()).market, "garden");

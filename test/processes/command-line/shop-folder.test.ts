@@ -90,7 +90,7 @@ test("an operator whose shop has lost its data directory is led to the archive",
 });
 
 test("a standalone shop moves to a new server as its guide says, and keeps its orders and keys", async (t) => {
-  const [pack = "", unpack = "", ...others] = commandBlocks("standalone.md", "Move to a new server");
+  const [pack = "", unpack = "", ...others] = commandBlocks("operate/one-process.md", "Move to a new server");
   assert.deepEqual(others, []);
   const folder = await createShop(t);
   await folder.run(start);

@@ -225,7 +225,7 @@ test("refunds are paid out once", async (t) => {
   });
 
   await t.test(
-    "the program in docs/payouts.md pays once, although it and that of 1.0 both read the whole feed",
+    "the program in docs/build/payouts.md pays once, although it and that of 1.0 both read the whole feed",
     async (part) => {
       const earlier = [...standIn.sessions.values()];
       const [plain, failing, disputed] = [await buy(), await buy(), await buy()];

@@ -1,4 +1,4 @@
-/** Tests the example shop in examples/drop in a real browser, following docs/run-a-sale.md. */
+/** Tests the example shop in examples/drop in a real browser, following docs/build/run-a-sale.md. */
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
@@ -11,6 +11,7 @@ import { eventually } from "../../../lab/harness/wait.ts";
 import { BazaarClient } from "../../../src/client/client.ts";
 import { present } from "../../../src/lib/assert.ts";
 import { choosePort } from "../../../src/lib/net/choose-port.test-support.ts";
+import { readSection } from "../../../src/ui/manual/read-section.test-support.ts";
 import {
   assertAccessible,
   collectPageErrors,
@@ -23,12 +24,12 @@ import { isFullDepth, registerCleanup, temporaryDirectory } from "../market.test
 const waitTimeoutMs = 60_000;
 const readRepositoryFile = (path: string): string =>
   readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
-const saleGuideText = readRepositoryFile("docs/run-a-sale.md");
+const saleGuideText = readSection("docs/build/run-a-sale.md");
 const captureAll = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
 
 /**
- * The button labels and headings that the test has encountered. Every label that docs/run-a-sale.md mentions must be
+ * The button labels and headings that the test has encountered. Every label that docs/build/run-a-sale.md mentions must be
  * among them.
  */
 const seenLabels = new Set<string>();
@@ -56,7 +57,7 @@ const waitForCheckoutExpiry = (page: Page): Promise<unknown> =>
 const chooseShoeSize = (page: Page, size: number): Promise<void> =>
   page.getByRole("radio", { name: new RegExp(`^${size} `) }).check();
 
-test("docs/run-a-sale.md lists the example shop's real flags and environment variables, and quotes its real code", () => {
+test("docs/build/run-a-sale.md lists the example shop's real flags and environment variables, and quotes its real code", () => {
   assert.deepEqual(
     captureAll(saleGuideText, /^\| `(--[\w-]+)/gm).sort(),
     captureAll(usage, /^ {2}(--[\w-]+)/gm).sort(),
@@ -71,8 +72,8 @@ test("docs/run-a-sale.md lists the example shop's real flags and environment var
       .replace(/^ +/gm, "")
       .includes(present(code, "the code")),
   );
-  const bothPages = saleGuideText + readRepositoryFile("docs/reference/example-shop.md");
-  for (const file of captureAll(bothPages, /`((?:shop|page|demo)\/[\w.]+)`/g))
+  const wholePage = readRepositoryFile("docs/build/run-a-sale.md");
+  for (const file of captureAll(wholePage, /`((?:shop|page|demo)\/[\w.]+)`/g))
     readRepositoryFile(`examples/drop/${file}`);
 });
 

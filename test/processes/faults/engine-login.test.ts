@@ -47,7 +47,7 @@ test("`doctor` warns of an etcd that needs no login, until the manual's commands
     "only the market has the password, and not the shell of `doctor`",
   );
 
-  const commands = codeBlock("configuration", "auth enable")
+  const commands = codeBlock("reference/configuration", "auth enable")
     .replace(/^ETCD=.*/, `ETCD=${endpoint}`)
     .replace(/user add \w+/g, "$&:sesame");
   execFileSync("sh", ["-ec", commands], { stdio: "pipe" });

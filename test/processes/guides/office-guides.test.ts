@@ -64,7 +64,7 @@ function testGuide(
 const twoMugs = { name: "Mug", quantity: 2, customer: "ada" };
 const paidWithPostage = { reference: "payment-1", adjustments: [{ kind: "shipping", amountMinor: 490 }] };
 
-testGuide("concepts", async (staff, { api, signIn }) => {
+testGuide("start/concepts", async (staff, { api, signIn }) => {
   staff.turnTo("From checkout to parcel");
   // These words in bold are definitions.
   for (const word of ["hold", "confirms", "order", "committed", "fulfillment"]) staff.label(word);
@@ -80,7 +80,7 @@ testGuide("concepts", async (staff, { api, signIn }) => {
   assert.deepEqual(rows, staff.figures());
 });
 
-testGuide("open-a-shop", async (staff, { api, signIn }) => {
+testGuide("start/open-a-shop", async (staff, { api, signIn }) => {
   staff.turnTo("See it");
   // The browser stays on the order's day, even if midnight passes.
   await staff.page.clock.setFixedTime(`${(await api("/orders", twoMugs)).at}`);
@@ -88,7 +88,7 @@ testGuide("open-a-shop", async (staff, { api, signIn }) => {
   await staff.see("Net payments €25.00");
 });
 
-testGuide("back-office", async (staff, { signIn }) => {
+testGuide("office/back-office", async (staff, { signIn }) => {
   const { page } = staff;
   staff.turnTo("Sign in");
   staff.label("Sign in");
@@ -115,7 +115,7 @@ testGuide("back-office", async (staff, { signIn }) => {
   assert.equal((await orderAsMarta()).status, 401);
 });
 
-testGuide("office-orders", async (staff, { signIn }) => {
+testGuide("office/telephone-orders", async (staff, { signIn }) => {
   const { page } = staff;
   const [before, ordered, paid] = staff.figures();
   for (const text of ["12.50", "4.90"]) staff.quote(text);
@@ -160,7 +160,7 @@ testGuide("office-orders", async (staff, { signIn }) => {
   assert.deepEqual([...(await staff.stock("Mug")), "0.00"], paid);
 });
 
-testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
+testGuide("office/refunds-and-exchanges", async (staff, { api, signIn }) => {
   await api("/orders", { ...twoMugs, ...paidWithPostage });
   await signIn(staff.quote("read"), staff.quote("checkout"));
   await staff.click("Orders");
@@ -199,7 +199,7 @@ testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
   await staff.see("No refund is due");
 });
 
-testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
+testGuide("office/refunds-and-exchanges", async (staff, { api, signIn }) => {
   const metadata = { address: "1 High Street" };
   await api("/orders", { name: "Shirt", quantity: 1, customer: "ada", metadata, ...paidWithPostage });
   await signIn(staff.quote("read"), staff.quote("checkout"));
@@ -248,7 +248,7 @@ testGuide("refunds-and-exchanges", async (staff, { api, signIn }) => {
   await staff.see("#2 ben Payment Cash €15.00");
 });
 
-testGuide("shipping", async (staff, { api, signIn }) => {
+testGuide("office/shipping", async (staff, { api, signIn }) => {
   const [before, ordered, shipped] = staff.figures();
   await signIn("read", staff.quote("fulfill"), "stock");
   const stock = () => staff.stock("Mug", ["Available", "Committed", "On hand"]);
@@ -294,7 +294,7 @@ function parseRows(csv: string): string[][] {
     .map((line) => line.split(","));
 }
 
-testGuide("reports", async (staff, { api, signIn, sleep }) => {
+testGuide("office/reports", async (staff, { api, signIn, sleep }) => {
   const { page } = staff;
   const placed = new Date(`${(await api("/orders", { ...twoMugs, ...paidWithPostage })).at}`);
   // The current month stands for the guide's March.
@@ -333,7 +333,7 @@ testGuide("reports", async (staff, { api, signIn, sleep }) => {
 });
 
 testGuide(
-  "reports",
+  "office/reports",
   async (staff, { api, signIn, sleep }) => {
     const { page } = staff;
     const pay = (method: string, amountMinor: number) => api("/orders/0/movements", { method, amountMinor });
@@ -382,18 +382,18 @@ async function beginImport(staff: OfficeReader, job: string, csv: string): Promi
 }
 
 testGuide(
-  "files",
+  "office/import-files",
   async (staff, { api, signIn }) => {
     await signIn("read", "stock");
-    await beginImport(staff, "Edit items", codeBlock("files", "name,sku"));
+    await beginImport(staff, "Edit items", codeBlock("office/import-files", "name,sku"));
     await staff.press("Import");
     await staff.see("2 items added, 0 changed");
-    await beginImport(staff, "Edit items", codeBlock("files", "12.90"));
+    await beginImport(staff, "Edit items", codeBlock("office/import-files", "12.90"));
     await staff.press("Import");
     await staff.see("0 items added, 1 changed");
     await staff.page.getByRole("row", { name: /Mug.*€12\.90/ }).waitFor();
 
-    await beginImport(staff, "Receive a delivery", codeBlock("files", "Ship Qty"));
+    await beginImport(staff, "Receive a delivery", codeBlock("office/import-files", "Ship Qty"));
     staff.turnTo("Receive a delivery");
     await staff.enter("Name of the delivery", "Acme 142");
     await staff.choose("Ship Qty", "Units delivered");
@@ -404,7 +404,7 @@ testGuide(
     await api("/orders", twoMugs);
     const stock = () => staff.stock("Mug", ["On hand", "Committed", "Available"]);
     const before = await stock();
-    await beginImport(staff, "Count the stock", codeBlock("files", "Bin"));
+    await beginImport(staff, "Count the stock", codeBlock("office/import-files", "Bin"));
     await staff.press("Import");
     await staff.see("1 changed");
     staff.turnTo("Count the stock");

@@ -1,4 +1,4 @@
-/** Runs the commands in docs/open-a-shop.md exactly as written, except that the market listens on a free port. */
+/** Runs the commands in docs/start/open-a-shop.md exactly as written, except that the market listens on a free port. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -9,8 +9,8 @@ import { bazaar } from "../../../lab/harness/processes.ts";
 import { parseGuideSteps } from "../guide-steps.test-support.ts";
 import { root, signalProcessGroup, Terminal } from "../terminal.test-support.ts";
 
-test("following docs/open-a-shop.md produces a paid order on a market that refuses anonymous orders", async (t) => {
-  const page = readFileSync(join(root, "docs/open-a-shop.md"), "utf8");
+test("following docs/start/open-a-shop.md produces a paid order on a market that refuses anonymous orders", async (t) => {
+  const page = readFileSync(join(root, "docs/start/open-a-shop.md"), "utf8");
   const [first = "", keys, variables = ""] = Array.from(
     page.matchAll(/^```sh\n(.*?)\n```/gms),
     ([, block]) => block,

@@ -1,4 +1,4 @@
-/** Runs the example programs of docs/own-shop.md and examples/tea-shop exactly as written, while leaders are killed. */
+/** Runs the example programs of docs/build/own-shop.md and examples/tea-shop exactly as written, while leaders are killed. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -32,7 +32,7 @@ interface ExampleFile {
 
 const localUrlPattern = /http:\/\/127\.0\.0\.1:(\d+)/g;
 
-const guideText = readFileSync(new URL("../../../docs/own-shop.md", import.meta.url), "utf8");
+const guideText = readFileSync(new URL("../../../docs/build/own-shop.md", import.meta.url), "utf8");
 
 /** Finds the `bazaar` command in the guide that starts with `beginning`, and returns its remaining arguments. */
 function documentedArguments(beginning: string): readonly string[] {
@@ -98,7 +98,7 @@ const dishonestRequests = [
   ],
 ] as const;
 
-test("the example programs of docs/own-shop.md work as documented, even while leaders are killed", async (t) => {
+test("the example programs of docs/build/own-shop.md work as documented, even while leaders are killed", async (t) => {
   const examples = readExamples();
   const example = (name: string): ExampleFile => present(examples.get(name), name);
   const folder = temporaryDirectory(t);

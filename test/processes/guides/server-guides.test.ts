@@ -34,7 +34,7 @@ const waitUntilArchived = (
     60_000,
   );
 
-test("docs/operations.md gives a valid service, whose shop sells through Caddy, and logs as docs/monitoring.md shows", {
+test("docs/operate/deploy.md gives a valid service, whose shop sells through Caddy, and logs as docs/operate/monitoring.md shows", {
   skip: skipWithoutProxy("caddy") || (!findProgram("systemd-analyze") && "systemd is not installed"),
 }, async (t) => {
   const secondDisk = mkdtempSync("/dev/shm/bazaar-");
@@ -42,26 +42,28 @@ test("docs/operations.md gives a valid service, whose shop sells through Caddy, 
   const reader = await GuideReader.open(t);
   reader.replacements.set("/srv", reader.terminal.directory).set("/mnt/backup", secondDisk);
   // A test must not change the machine's programs and users.
-  await reader.type(codeBlock("operations", "bazaar init").replace(/^(npm install|useradd|chown) .*/gm, ""));
+  await reader.type(
+    codeBlock("operate/deploy", "bazaar init").replace(/^(npm install|useradd|chown) .*/gm, ""),
+  );
   const settings = await reader.type("cat bazaar.json");
   await reader.save(
     "bazaar.json",
-    settings.replace('"archive": "archive"', codeBlock("operations", '"archive"')),
+    settings.replace('"archive": "archive"', codeBlock("operate/deploy", '"archive"')),
   );
 
-  const unit = codeBlock("operations", "[Service]");
+  const unit = codeBlock("operate/deploy", "[Service]");
   await reader.save("bazaar.service", unit);
   // An unknown setting only prints a warning.
   assert.equal(await reader.type("systemd-analyze verify ./bazaar.service"), "");
   await reader.type(`cd ${/^WorkingDirectory=(.*)/m.exec(unit)?.[1]}\n${/^ExecStart=(.*)/m.exec(unit)?.[1]}`);
-  const token = await reader.addKey(codeBlock("operations", "key add"));
+  const token = await reader.addKey(codeBlock("operate/deploy", "key add"));
   await reader.importItems();
   await waitUntilArchived(reader, "4 items");
-  await reader.follow(codeBlock("operations", "$ bazaar doctor"));
+  await reader.follow(codeBlock("operate/deploy", "$ bazaar doctor"));
 
   const port = await choosePort();
   reader.replacements.set("shop.example", `http://127.0.0.1:${port}`);
-  await startProxy(t, "caddy", port, reader.localize(codeBlock("operations", "reverse_proxy")));
+  await startProxy(t, "caddy", port, reader.localize(codeBlock("operate/deploy", "reverse_proxy")));
   assert.equal((await request(port, token, "/orders", oneMug)).number, 0);
 
   await request(port, token, "/holds", { name: "Shirt", quantity: 4, customer: "ben" });
@@ -72,10 +74,10 @@ test("docs/operations.md gives a valid service, whose shop sells through Caddy, 
   const position = present(/"position":(\d+).*refusedItem/.exec(reader.serverOutput())?.[1], "a position");
   reader.replacements.set(/journalctl [^|]*/g, "cat journal ").set(/\b37\b/g, position);
   for (const text of ["--since today", "log show", "--until"])
-    await reader.follow(codeBlock("monitoring", text));
+    await reader.follow(codeBlock("operate/monitoring", text));
 });
 
-test("docs/backups.md goes back to before a wrong import, restores a file, and starts a staging copy", async (t) => {
+test("docs/operate/backups.md goes back to before a wrong import, restores a file, and starts a staging copy", async (t) => {
   const reader = await GuideReader.open(t);
   const { directory } = reader.terminal;
   const stagingPort = await choosePort();
@@ -84,26 +86,26 @@ test("docs/backups.md goes back to before a wrong import, restores a file, and s
     .set("/srv/shop", `${directory}/my-shop`)
     .set("--port 8001", `--port ${stagingPort}`);
   await reader.type('bazaar init my-shop --name "My shop" --currency EUR --shipping yes; cd my-shop');
-  const up = `${codeBlock("backups", "up --archive /mnt")} --config bazaar.json --standalone`;
+  const up = `${codeBlock("operate/backups", "up --archive /mnt")} --config bazaar.json --standalone`;
   await reader.type(up);
-  await reader.importItems(codeBlock("files", "name,sku"));
+  await reader.importItems(codeBlock("office/import-files", "name,sku"));
   const token = await reader.addKey();
   const send = (path: string, body?: object) => request(reader.port, token, path, body);
   for (let i = 0; i < 8; i++) await send("/orders", oneMug);
   await waitUntilArchived(reader, "8 orders");
-  await reader.follow(codeBlock("backups", "--check"));
+  await reader.follow(codeBlock("operate/backups", "--check"));
 
   reader.replacements.set("2026-01-05T09:14", new Date().toISOString());
   await reader.importItems("sku,price\nMUG-1,1.25\nCUP-1,0.80");
   for (const [i, quantity] of [2, 1, 4].entries())
     await send("/orders", { name: "Mug", quantity, reference: `pi_${8 + i}` });
 
-  await reader.type(codeBlock("backups", "bazaar backup"));
-  await reader.type(codeBlock("backups", "--staging"));
+  await reader.type(codeBlock("operate/backups", "bazaar backup"));
+  await reader.type(codeBlock("operate/backups", "--staging"));
   assert.equal(dataOf(await call(`http://127.0.0.1:${stagingPort}/items/Cup`)).quantity, 100);
   await reader.type("bazaar down --data staging; bazaar down");
 
-  const session = codeBlock("backups", "--until");
+  const session = codeBlock("operate/backups", "--until");
   const choice = /restore-archive-\w+/g;
   const report = await reader.type(session.slice("$ ".length, session.indexOf("\n")));
   reader.replacements.set(choice, present(report.match(choice)?.[0], "a choice"));
@@ -118,31 +120,31 @@ test("docs/backups.md goes back to before a wrong import, restores a file, and s
   assert.partialDeepStrictEqual(next, { number: 11, totalMinor: 1_250 });
 });
 
-test("docs/standalone.md grows one process to three replicas", async (t) => {
+test("docs/operate/one-process.md grows one process to three replicas", async (t) => {
   const reader = await GuideReader.open(t);
-  await reader.openShop(codeBlock("standalone", "--standalone"));
-  await reader.type(codeBlock("standalone", "bazaar down"));
-  await reader.type(codeBlock("standalone", "member add"));
+  await reader.openShop(codeBlock("operate/one-process", "--standalone"));
+  await reader.type(codeBlock("operate/one-process", "bazaar down"));
+  await reader.type(codeBlock("operate/one-process", "member add"));
   assert.equal((await reader.type("bazaar status")).match(/^order-\d +order /gm)?.length, 3);
 });
 
-test("docs/tls.md serves an item over HTTPS", async (t) => {
+test("docs/operate/https-and-proxies.md serves an item over HTTPS", async (t) => {
   const reader = await GuideReader.open(t);
-  await reader.openShop(`${codeBlock("tls", "openssl")} --standalone`);
+  await reader.openShop(`${codeBlock("operate/https-and-proxies", "openssl")} --standalone`);
   // Without a terminal, curl would also print its progress.
   reader.replacements.set("curl", "curl -sS");
-  await reader.follow(codeBlock("tls", "$ curl"));
+  await reader.follow(codeBlock("operate/https-and-proxies", "$ curl"));
 });
 
-test("docs/traces.md sends the spans of an order to a collector", async (t) => {
+test("docs/operate/traces.md sends the spans of an order to a collector", async (t) => {
   const collector = await startCollector(t);
   const reader = await GuideReader.open(t);
   reader.replacements.set("collector:4318", collector.address);
-  await reader.openShop(`${codeBlock("traces", "collector:4318")} --standalone`);
+  await reader.openShop(`${codeBlock("operate/traces", "collector:4318")} --standalone`);
   await reader.type(`curl -f http://127.0.0.1:8000/orders -H 'Authorization: Bearer ${await reader.addKey()}' \
     -H 'traceparent: 00-${"1".repeat(32)}-${"2".repeat(16)}-01' --json '${JSON.stringify(oneMug)}'`);
   const shown = present(
-    codeBlock("traces", "commit").match(/POST \S+|commit|bazaar\.\w+/g) ?? undefined,
+    codeBlock("operate/traces", "commit").match(/POST \S+|commit|bazaar\.\w+/g) ?? undefined,
     "spans",
   );
   await eventually(
@@ -152,7 +154,7 @@ test("docs/traces.md sends the spans of an order to a collector", async (t) => {
   );
 });
 
-test("docs/several-machines.md starts three hosts that sell from one stock, and docs/maintenance.md drains one", {
+test("docs/operate/several-machines.md starts three hosts that sell from one stock, and docs/operate/maintenance.md drains one", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const s3 = await MockS3.start();
@@ -167,7 +169,7 @@ test("docs/several-machines.md starts three hosts that sell from one stock, and 
     BAZAAR_TOKEN: "cd".repeat(32),
     BAZAAR_LOG_PASSWORD: decodeURIComponent(password),
   };
-  const setup = codeBlock("several-machines", "--join")
+  const setup = codeBlock("operate/several-machines", "--join")
     .replace(/(\w+)=…/g, (_, name: string) => `${name}='${values[name]}'`)
     .replace("USER@DB1,DB2,DB3/DATABASE", `${user}@${servers}`)
     .replace("BUCKET", "shop")
@@ -182,23 +184,25 @@ test("docs/several-machines.md starts three hosts that sell from one stock, and 
   const last = present(hosts.at(-1), "a host");
   await last.importItems();
   await waitUntilArchived(last, "4 items", "s3://shop/shop");
-  const token = await last.addKey(codeBlock("several-machines", "key add"));
+  const token = await last.addKey(codeBlock("operate/several-machines", "key add"));
   for (const [i, { port }] of hosts.entries())
     assert.equal((await request(port, token, "/orders", oneMug)).number, i);
 
   // Either of the other hosts may lead afterwards. The page leaves out what `down` prints.
   await last.follow(
-    `${codeBlock("maintenance", "bazaar drain").replace(/order-11 on the host b/, "order-… on the host …")}\nthis host has stopped…`,
+    `${codeBlock("operate/maintenance", "bazaar drain").replace(/order-11 on the host b/, "order-… on the host …")}\nthis host has stopped…`,
   );
   assert.equal((await request(present(hosts[0], "a host").port, token, "/orders", oneMug)).number, 3);
 });
 
-test("docs/rehearsal.md rehearses a sale, and gets the verdict that it shows", async (t) => {
+test("docs/build/rehearse-a-sale.md rehearses a sale, and gets the verdict that it shows", async (t) => {
   const reader = await GuideReader.open(t);
   await reader.openShop();
-  const report = await reader.type(codeBlock("rehearsal", "bazaar rehearse"));
+  const report = await reader.type(codeBlock("build/rehearse-a-sale", "bazaar rehearse"));
   assert(
-    report.includes(present(codeBlock("rehearsal", "verified:").split("\n").at(-1), "the verdict")),
+    report.includes(
+      present(codeBlock("build/rehearse-a-sale", "verified:").split("\n").at(-1), "the verdict"),
+    ),
     report,
   );
 });
@@ -211,12 +215,15 @@ test("docs/course/experiments.md writes the report with the plots", async (t) =>
   await reader.type("grep -q 'Latency by order probability' report/index.html");
 });
 
-test("the single examples of docs/api.md, docs/metadata.md and docs/concurrent-changes.md work in the guides' shop", async (t) => {
+test("the single examples of docs/build/api.md, docs/build/orders.md#metadata and docs/build/orders.md#concurrent-changes work in the guides' shop", async (t) => {
   const reader = await GuideReader.open(t);
   await reader.openShop();
   const token = await reader.addKey();
-  assert.match(await reader.type(`KEY=${token}\n${codeBlock("api", "/items/import")}`), /"unchanged":4/);
-  const body = JSON.parse(codeBlock("metadata", '"metadata"'));
+  assert.match(
+    await reader.type(`KEY=${token}\n${codeBlock("build/api", "/items/import")}`),
+    /"unchanged":4/,
+  );
+  const body = JSON.parse(codeBlock("build/orders#metadata", '"metadata"'));
   const order = await request(reader.port, token, "/orders", body);
   assert.deepEqual(order.metadata, body.metadata);
   linkPackages(reader.terminal.directory);
@@ -225,7 +232,7 @@ test("the single examples of docs/api.md, docs/metadata.md and docs/concurrent-c
     `import { BazaarClient } from "bazaar-client";
     const market = new BazaarClient({ url: "http://127.0.0.1:8000", token: "${token}" });
     const order = ${JSON.stringify(order)};
-    ${codeBlock("concurrent-changes", "ifRevision")}
+    ${codeBlock("build/orders#concurrent-changes", "ifRevision")}
     console.log(JSON.stringify(result));
     market.close();`,
   );

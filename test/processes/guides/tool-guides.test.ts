@@ -26,18 +26,18 @@ const placeOrder = async ({ port }: GuideReader, token: string, name: string): P
 /** Makes the npm scripts work in the reader's folder. */
 const linkCheckout = `cp '${root}package.json' .; ln -s '${root}bin' '${root}scripts' '${root}node_modules' .`;
 
-test("docs/install.md installs the command into a project", async (t) => {
+test("docs/start/install.md installs the command into a project", async (t) => {
   const reader = await GuideReader.open(t);
   reader.replacements.clear();
   reader.replacements
     .set("npm pack", `npm pack '${root}'`)
     .set("npm install", "npm install --prefer-offline --no-audit");
   await reader.type("rm .bin/bazaar; mkdir bazaar my-project; echo {} > my-project/package.json; cd bazaar");
-  await reader.type(codeBlock("install", "npm pack"));
-  assert.equal(await reader.type(codeBlock("install", "alias")), `${manifest.version}\n`);
+  await reader.type(codeBlock("start/install", "npm pack"));
+  assert.equal(await reader.type(codeBlock("start/install", "alias")), `${manifest.version}\n`);
 });
 
-test("docs/recovery.md keeps 7 orders after PostgreSQL comes back with 5", {
+test("docs/operate/recovery.md keeps 7 orders after PostgreSQL comes back with 5", {
   skip: skipWithoutPostgres,
 }, async (t) => {
   const postgres = await PostgresCluster.start("primary", "standby");
@@ -61,23 +61,26 @@ test("docs/recovery.md keeps 7 orders after PostgreSQL comes back with 5", {
   await reader.type(`bazaar down; rm -r data; pg_restore ${database} --clean dump`);
 
   // The page shows only a part of the report, and has other paths and ids.
-  const recover = inlineCommand("recovery", "recover");
-  const shown = codeBlock("recovery", "Keeps 7 orders").replace(/\/archive\/\w+|\b[\da-f]{8}\b|\n/g, "…");
+  const recover = inlineCommand("operate/recovery", "recover");
+  const shown = codeBlock("operate/recovery", "Keeps 7 orders").replace(
+    /\/archive\/\w+|\b[\da-f]{8}\b|\n/g,
+    "…",
+  );
   const report = await reader.type(recover);
   assert(showsOutput(`…${shown}…`, report), report);
   const choice = /restore-archive-\w+/g;
   reader.replacements.set(choice, present(report.match(choice)?.[0], "a choice"));
-  await reader.type(`${codeBlock("recovery", "bazaar recover --choose")} --quiet-for 0`);
+  await reader.type(`${codeBlock("operate/recovery", "bazaar recover --choose")} --quiet-for 0`);
   await reader.type(up);
   // `doctor` exits with 3, because it warns that this market is open and has only one host.
-  const findings = await reader.type(`${inlineCommand("recovery", "doctor")} || test $? = 3`);
+  const findings = await reader.type(`${inlineCommand("operate/recovery", "doctor")} || test $? = 3`);
   assert.deepEqual(findings.match(/^\w+ +engine: .*/gm), [
     "notice    engine: PostgreSQL has no spare synchronous standby",
   ]);
   assert.equal(await placeOrder(reader, token, "FishCo"), 7);
 });
 
-test("docs/command-line.md shows the real columns, verdicts and steps of a trace", async (t) => {
+test("docs/operate/command-line.md shows the real columns, verdicts and steps of a trace", async (t) => {
   const reader = await GuideReader.open(t);
   await reader.type("bazaar up --frontends 1 --catalogs 0");
   const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, "").replace(/ +/g, " ");
@@ -86,8 +89,8 @@ test("docs/command-line.md shows the real columns, verdicts and steps of a trace
       .split("\n")
       .filter((line) => !withoutNumbers(output).includes(line.trim()));
 
-  await reader.start(`${inlineCommand("command-line", "watch")} --requests`, /./);
-  const trace = codeBlock("command-line", "POST /orders");
+  await reader.start(`${inlineCommand("operate/command-line", "watch")} --requests`, /./);
+  const trace = codeBlock("operate/command-line", "POST /orders");
   // The steps depend on what is cached, and on whether the front-end already has its lease and traces requests.
   await eventually("every step of the trace", async () => {
     await call(`http://127.0.0.1:${reader.port}/stocks/FishCo`);
@@ -96,9 +99,9 @@ test("docs/command-line.md shows the real columns, verdicts and steps of a trace
   }).catch(() => assert.fail(reader.serverOutput().slice(0, 5_000)));
 
   const report = await reader.type(
-    `${inlineCommand("command-line", "shop")} --url http://127.0.0.1:8000 --seed 1`,
+    `${inlineCommand("operate/command-line", "shop")} --url http://127.0.0.1:8000 --seed 1`,
   );
-  assert.deepEqual(missingLines(codeBlock("command-line", "verified:"), report), [], report);
+  assert.deepEqual(missingLines(codeBlock("operate/command-line", "verified:"), report), [], report);
   for (const [words, column] of [
     ["status", "RESTARTS"],
     ["log show", "OUTCOME"],
@@ -111,34 +114,42 @@ test("docs/command-line.md shows the real columns, verdicts and steps of a trace
         ?.trim()
         .split(/ +/);
     assert.deepEqual(
-      headings(await reader.type(inlineCommand("command-line", words))),
-      headings(codeBlock("command-line", column)),
+      headings(await reader.type(inlineCommand("operate/command-line", words))),
+      headings(codeBlock("operate/command-line", column)),
     );
   }
 });
 
-test("docs/playground.md builds a playground with the stories that it lists, and one with a bug", async (t) => {
+test("docs/course/playground.md builds a playground with the stories that it lists, and one with a bug", async (t) => {
   const reader = await GuideReader.open(t);
   await reader.type(linkCheckout);
   const stories = (text: string) => present(text.match(/#story=[\w-]+/g)?.sort(), "stories");
   assert.deepEqual(
-    stories(await reader.type(codeBlock("playground", "npm run playground"))),
-    stories(readGuide("playground")),
+    stories(await reader.type(codeBlock("course/playground", "npm run playground"))),
+    stories(readGuide("course/playground")),
   );
-  await reader.type(codeBlock("playground", "--mutant").replace("/tmp/", ""));
+  await reader.type(codeBlock("course/playground", "--mutant").replace("/tmp/", ""));
   await reader.type("grep -q 'with the deliberate bug' broken.html");
 });
 
-test("docs/course/tiers.md starts five tiers, whose replicas record the same order", async (t) => {
+test("docs/course/published-systems.md#run-the-tiers-one-by-one starts five tiers, whose replicas record the same order", async (t) => {
   const reader = await GuideReader.open(t);
   await reader.type(linkCheckout);
-  const addresses = codeBlock("course/tiers", '"frontend-1"').replace(/10\.0\.0\.\d/g, "127.0.0.1");
+  const addresses = codeBlock("course/published-systems#run-the-tiers-one-by-one", '"frontend-1"').replace(
+    /10\.0\.0\.\d/g,
+    "127.0.0.1",
+  );
   for (const [port] of addresses.matchAll(/:\d+/g)) reader.replacements.set(port, `:${await choosePort()}`);
   await reader.save("addresses.json", addresses);
-  for (const command of codeBlock("course/tiers", "tier flask").split("\n"))
+  for (const command of codeBlock("course/published-systems#run-the-tiers-one-by-one", "tier flask").split(
+    "\n",
+  ))
     await reader.start(`${command} --addresses addresses.json`, /listens on/);
   reader.replacements.set("curl", "curl -fsS");
-  assert.match(await reader.type(codeBlock("course/tiers", "diff")), /"order_no": 1\b.*"Stock1"/s);
+  assert.match(
+    await reader.type(codeBlock("course/published-systems#run-the-tiers-one-by-one", "diff")),
+    /"order_no": 1\b.*"Stock1"/s,
+  );
 });
 
 /** Types a page's `npm start` in a checkout. */
@@ -147,21 +158,21 @@ async function startMarket(reader: GuideReader, command: string): Promise<void> 
   await reader.start(command, /ready in/);
 }
 
-test("docs/configuration.md passes flags through npm, and a variable overrides its file", async (t) => {
+test("docs/reference/configuration.md passes flags through npm, and a variable overrides its file", async (t) => {
   const reader = await GuideReader.open(t);
   reader.replacements.set("8080", `${reader.port}`).set("/var/lib/bazaar", "own-data");
-  await startMarket(reader, codeBlock("configuration", "npm start"));
+  await startMarket(reader, codeBlock("reference/configuration", "npm start"));
   assert.equal((await call(`http://127.0.0.1:${reader.port}/products/Tux`)).status, 200);
-  await reader.save("bazaar.json", codeBlock("configuration", "min-access"));
+  await reader.save("bazaar.json", codeBlock("reference/configuration", "min-access"));
   await reader.type(`mkdir tls
     openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout tls/key.pem -out tls/cert.pem`);
   const settings = await reader.type("BAZAAR_HOST=127.0.0.2 bazaar config --config bazaar.json");
   for (const line of [/min-access +shop/, /host +127\.0\.0\.2/]) assert.match(settings, line);
 });
 
-test("docs/course/published-protocol.md loses a confirmed order, shows a stale item, and gives one number twice", async (t) => {
+test("docs/course/published-protocols.md loses a confirmed order, shows a stale item, and gives one number twice", async (t) => {
   const reader = await GuideReader.open(t);
-  const block = (text: string) => codeBlock("course/published-protocol", text);
+  const block = (text: string) => codeBlock("course/published-protocols", text);
   reader.replacements.set("/tmp/course", "course").set("curl", "curl -s -w '\\n'");
   const replies = async (text: string) => (await reader.type(block(text))).match(/^\{.*/gm) ?? [];
   await startMarket(reader, block("npm start").replace(/\n.*/, ""));
@@ -174,10 +185,10 @@ test("docs/course/published-protocol.md loses a confirmed order, shows a stale i
   assert.match(both, /"transaction_number":(\d+),.*\n.*"transaction_number":\1,/);
 });
 
-const publishedSystems = readGuide("published-systems");
+const publishedSystems = readGuide("course/published-systems#exact-rules");
 const commandsIn = (text: string): string[] => text.match(/(?<=`)bazaar [^`]+/g) ?? [];
 
-test("the commands that docs/published-systems.md marks with a star work beside `npm start`", async (t) => {
+test("the commands that docs/course/published-systems.md marks with a star work beside `npm start`", async (t) => {
   const reader = await GuideReader.open(t);
   await startMarket(reader, "npm start");
   const commands = commandsIn(publishedSystems.match(/\\\* `[^|]*/g)?.join() ?? "");
@@ -209,11 +220,11 @@ test("the commands that docs/published-systems.md marks with a star work beside 
       );
   }
   assert.match(reader.serverOutput(), /was killed/);
-  await reader.type(inlineCommand("published-systems", "down"));
+  await reader.type(inlineCommand("course/published-systems#exact-rules", "down"));
 });
 
-test("the clients of docs/published-systems.md work with their dialects", async (t) => {
-  const block = (text: string) => codeBlock("published-systems", text);
+test("the clients of docs/course/published-systems.md work with their dialects", async (t) => {
+  const block = (text: string) => codeBlock("course/published-systems#exact-rules", text);
   const start = async (dialect: string): Promise<GuideReader> => {
     const reader = await GuideReader.open(t);
     reader.replacements.set("NAME", dialect).set(":30001", `:${reader.port}`);
@@ -228,10 +239,13 @@ test("the clients of docs/published-systems.md work with their dialects", async 
 
   const pygmy = await start("pygmy");
   assert.match(
-    await pygmy.type(inlineCommand("published-systems", "shop --restock")),
+    await pygmy.type(inlineCommand("course/published-systems#exact-rules", "shop --restock")),
     /\b[1-9]\d* restocks? of/,
   );
-  assert.match(await pygmy.type(inlineCommand("published-systems", "shop --mode mixed")), /search/);
+  assert.match(
+    await pygmy.type(inlineCommand("course/published-systems#exact-rules", "shop --mode mixed")),
+    /search/,
+  );
 
   const flask = await start("flask");
   assert.match(await flask.type(block("curl")), /"stock_name": ?"Stock1"/);
@@ -243,7 +257,7 @@ test("the clients of docs/published-systems.md work with their dialects", async 
 });
 
 // demo.test.ts, evaluate*.test.ts and tiers-*.test.ts run the subcommands that the two tests above leave out.
-test("every command in docs/published-systems.md has valid flags, and the demo has the scenes that the page names", () => {
+test("every command in docs/course/published-systems.md has valid flags, and the demo has the scenes that the page names", () => {
   const text = publishedSystems
     .replace(
       /npm (?:run )?(start|demo|bazaar) --/g,

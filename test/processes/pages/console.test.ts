@@ -306,8 +306,10 @@ test("the Replay screen's time slider shows how many orders existed at an earlie
   assert.ok(first === 0 && last > 2, `${first} orders, then ${last}`);
 });
 
-test("the tests above have used every screen that the example of docs/console.md opens", { skip }, () => {
-  const screens = readGuide("console").match(/(?<=open (the screen )?\*\*)[^*]+/gi);
+test("the tests above have used every screen that the example of docs/operate/console.md opens", {
+  skip,
+}, () => {
+  const screens = readGuide("operate/console").match(/(?<=open (the screen )?\*\*)[^*]+/gi);
   for (const screen of present(screens, "screens")) assert(openedScreens.has(screen), screen);
 });
 

@@ -129,7 +129,7 @@ test("every page linked from the start page opens without an error, and fits the
     }
   }
   assert.deepEqual(wrong, []);
-  for (const path of ["/openapi.html", "/metrics", "/README.md", "/docs/course/1-durable.md"])
+  for (const path of ["/openapi.html", "/metrics", "/README.md", "/docs/course/1-everything-dies.md"])
     assert.ok(seen.has(path), path);
 });
 
@@ -147,10 +147,10 @@ test("the start page, the manual and its search, and the API reference pass acce
       await page.evaluate("document.querySelectorAll('.request').forEach((one, i) => i % 8 && one.remove())");
     await assertAccessible(page, path);
   };
-  for (const path of ["/", "/docs/course/1-durable.md", "/openapi.html"]) await check(path);
+  for (const path of ["/", "/docs/course/1-everything-dies.md", "/openapi.html"]) await check(path);
   await page.emulateMedia({ colorScheme: "dark" });
   await page.setViewportSize({ width: 360, height: 700 });
-  for (const path of ["/", "/docs/measurements.md"]) await check(path);
+  for (const path of ["/", "/docs/reference/measurements.md"]) await check(path);
   assert.ok(await page.evaluate("document.images[0].naturalWidth > 0"));
   await page.getByText("Contents", { exact: true }).click();
   await page.getByRole("navigation").getByRole("link", { name: "HTTP API" }).click();

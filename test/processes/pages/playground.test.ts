@@ -267,12 +267,16 @@ test("the playground works offline from a single HTML file", { skip: skipWithout
     assert.equal(await button("Start a new run").count(), 0);
   });
 
-  await t.test("docs/playground.md has the stories' real titles, and names buttons that were pressed", () => {
-    const guide = readGuide("playground");
-    for (const name of storyNames) assert(guide.includes(`${storyTitles[name]} | \`#story=${name}\``), name);
-    const labels = /^## Free play.*?^## /ms.exec(guide)?.[0].match(/(?<=\*\*|")\w[^*"]*/g);
-    for (const label of present(labels, "buttons")) assert(pressed.has(label), label);
-  });
+  await t.test(
+    "docs/course/playground.md has the stories' real titles, and names buttons that were pressed",
+    () => {
+      const guide = readGuide("course/playground");
+      for (const name of storyNames)
+        assert(guide.includes(`${storyTitles[name]} | \`#story=${name}\``), name);
+      const labels = /^## Free play.*?^## /ms.exec(guide)?.[0].match(/(?<=\*\*|")\w[^*"]*/g);
+      for (const label of present(labels, "buttons")) assert(pressed.has(label), label);
+    },
+  );
 
   if (isFullDepth)
     await t.test(

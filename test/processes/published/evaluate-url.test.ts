@@ -1,5 +1,5 @@
 /**
- * Tests `bazaar evaluate --url` by following docs/cloud-experiment.md across two network namespaces, and against a market
+ * Tests `bazaar evaluate --url` by following docs/course/experiments.md#the-cloud-experiment across two network namespaces, and against a market
  * that serves a course system's API and requires API keys. Also tests what it prints.
  */
 import assert from "node:assert/strict";
@@ -16,6 +16,7 @@ import {
 import { bazaar } from "../../../lab/harness/processes.ts";
 import { eventually } from "../../../lab/harness/wait.ts";
 import { BazaarClient } from "../../../src/client/client.ts";
+import { readSection } from "../../../src/ui/manual/read-section.test-support.ts";
 import { isFullDepth, registerCleanup, startMarket, temporaryDirectory } from "../market.test-support.ts";
 import { root, Terminal } from "../terminal.test-support.ts";
 
@@ -34,10 +35,10 @@ async function createNetworkNamespace(
   return { pid, inside: `BAZAAR_TOKEN=${"0f".repeat(16)} nsenter --net --target ${pid}` };
 }
 
-test("the commands in docs/cloud-experiment.md measure a cached and an uncached market over a network, and plot both", {
+test("the commands in docs/course/experiments.md#the-cloud-experiment measure a cached and an uncached market over a network, and plot both", {
   skip: skipWithoutNamespaces,
 }, async (t) => {
-  const guide = readFileSync(join(root, "docs/cloud-experiment.md"), "utf8");
+  const guide = readSection("docs/course/experiments.md#the-cloud-experiment");
   const [on, off, evaluate] = Array.from(guide.matchAll(/^ +(npm [^&\n]*)/gm), ([, line]) => line);
   const terminal = new Terminal("project", "data-on");
   const second = new Terminal("project", "data-off");

@@ -56,7 +56,7 @@ let watchCommand: RunningCommand | undefined;
 const withRealAddress = (line: string): string => line.replaceAll(documentedAddress, marketAddress);
 
 before(async () => {
-  const [start, watch] = readLessonPage("README.md").blocks.flatMap(({ lines }) => lines);
+  const [start, watch] = readLessonPage("lessons.md").blocks.flatMap(({ lines }) => lines);
   const { url } = await terminal.startMarket(`${present(start, "the start")} --port 0`);
   marketAddress = new URL(url).host;
   watchCommand = terminal.spawnCommand(present(watch, "the watching"));
@@ -113,7 +113,7 @@ for (const page of lessonPages) {
 }
 
 test("after all lessons are done, the overview lists each one by its title with a check mark", async () => {
-  const shown = await terminal.run(readLessonPage("README.md").blocks.at(-1)?.lines[0]);
+  const shown = await terminal.run(readLessonPage("lessons.md").blocks.at(-1)?.lines[0]);
   for (const page of lessonPages) {
     const line = shown.split("\n").find((each) => each.includes(page));
     assert.match(line ?? "", /^✓/, shown);

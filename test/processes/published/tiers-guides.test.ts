@@ -4,20 +4,21 @@
  */
 import assert from "node:assert/strict";
 import { exec } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { present } from "../../../src/lib/assert.ts";
+import { readSection } from "../../../src/ui/manual/read-section.test-support.ts";
 import { needsPyro, pyroPython } from "../../pyro/python.test-support.ts";
 import { type GuideStep, parseGuideSteps, showsOutput } from "../guide-steps.test-support.ts";
 import { playScenario, type Tiers } from "./tiers.test-support.ts";
 
 const tierNames = ["catalog-1", "order-1", "order-2", "order-3", "frontend-1"];
 
-/** Returns a page's steps, with the published ports replaced by those of `tiers`. */
+/** Returns the steps of a page's first example, with the published ports replaced by those of `tiers`. */
 function readSteps(page: string, tiers: Tiers): readonly GuideStep[] {
   return parseGuideSteps(
-    readFileSync(new URL(`../../../docs/course/${page}`, import.meta.url), "utf8")
+    readSection(`docs/course/${page}`)
+      .replace(/^## Next\n.*/ms, "")
       .replaceAll("```text\n$ ", "```console\n$ ")
       .replace(/8003|30001|10001/g, (port) => `${tiers.port(port === "10001" ? "catalog-1" : "frontend-1")}`),
   );
@@ -36,12 +37,12 @@ test("the toy store answers as its guide shows", (t) =>
   playScenario(t, "toystore", tierNames, async (tiers) => {
     tiers.flags.push("--exact");
     await tiers.startSystem(["catalog-1", "order-3"]);
-    await assertOutputs(readSteps("run-a-system.md", tiers));
+    await assertOutputs(readSteps("published-systems.md", tiers));
   }));
 
 test("Flask's tiers trade through the Python catalog of the guide", needsPyro, (t) =>
   playScenario(t, "flask", tierNames, async (tiers) => {
-    const steps = readSteps("own-tier.md", tiers);
+    const steps = readSteps("your-own-server.md", tiers);
     const catalog = present(
       steps.find((step) => step.kind === "file"),
       "catalog.py",

@@ -1,4 +1,4 @@
-/** Tests that a staging copy, made as docs/backups.md says, cannot reach its original's webhooks, archive or engine. */
+/** Tests that a staging copy, made as docs/operate/backups.md says, cannot reach its original's webhooks, archive or engine. */
 import assert from "node:assert/strict";
 import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";

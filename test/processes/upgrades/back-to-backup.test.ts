@@ -1,5 +1,5 @@
 /**
- * Follows "Going back" of docs/upgrade.md in a shop that 1.0 created, with that release's payout program and a mock of
+ * Follows "Going back" of docs/operate/upgrade.md in a shop that 1.0 created, with that release's payout program and a mock of
  * Stripe. The test keeps its own ledger of what each buyer paid, is owed and was sent.
  */
 import assert from "node:assert/strict";
@@ -114,7 +114,7 @@ async function openShop(t: TestContext) {
     },
     async upgrade(): Promise<void> {
       await shop.stopPayouts();
-      const backup = inlineCommand("upgrade", "backup");
+      const backup = inlineCommand("operate/upgrade", "backup");
       await folder.run("rm -f before-upgrade.bak", backup, "bazaar down");
       folder.install(bazaarScriptPath);
       await folder.run(start);
@@ -202,7 +202,7 @@ async function openShop(t: TestContext) {
 
 test("a shop goes back to its backup, and nobody is paid or served twice", needsRelease("1.0"), async (t) => {
   const [close = "", save = "", restore = "", reopen = "", ...others] = commandBlocks(
-    "upgrade.md",
+    "operate/upgrade.md",
     "Going back",
   );
   assert.deepEqual(others, []);
@@ -259,8 +259,11 @@ test("a shop goes back to its backup, and nobody is paid or served twice", needs
     if (order.status === "cancelled" && restored?.status !== "cancelled")
       await done(market().cancelOrder(number));
   }
-  await shop.runForEach(inlineCommand("upgrade", "webhook remove"));
-  await folder.run(inlineCommand("upgrade", "webhook add").replace("URL", shop.warehouse.url), reopen);
+  await shop.runForEach(inlineCommand("operate/upgrade", "webhook remove"));
+  await folder.run(
+    inlineCommand("operate/upgrade", "webhook add").replace("URL", shop.warehouse.url),
+    reopen,
+  );
   shop.startPayouts();
 
   await shop.sell("eve");

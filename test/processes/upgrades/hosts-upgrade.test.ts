@@ -1,5 +1,5 @@
 /**
- * Upgrades three hosts of 1.0 one by one, as docs/several-machines.md describes, while that release's client and payout
+ * Upgrades three hosts of 1.0 one by one, as docs/operate/several-machines.md describes, while that release's client and payout
  * program work through a load balancer. The log is on a real etcd, and the load balancer is Caddy.
  */
 import assert from "node:assert/strict";
@@ -106,7 +106,7 @@ test("three hosts of 1.0 are upgraded under load, and no order or refund is lost
   await load.untilMoreIsPaidOut();
 
   const { folder: first } = present(hosts[0], "a host");
-  await first.run(inlineCommand("several-machines", "backup"));
+  await first.run(inlineCommand("operate/several-machines", "backup"));
   for (const host of hosts) {
     // This load balancer needs less than the usual grace. A busy machine may need more than the usual timeout.
     await host.folder.run("bazaar drain --grace 1 --timeout 60", "bazaar down");

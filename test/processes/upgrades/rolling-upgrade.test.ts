@@ -1,5 +1,5 @@
 /**
- * Upgrades a market of 1.0 process by process, as docs/upgrade.md describes, while that release's client and payout
+ * Upgrades a market of 1.0 process by process, as docs/operate/upgrade.md describes, while that release's client and payout
  * program work. The supervisor stays at 1.0 until the load has ended.
  */
 import assert from "node:assert/strict";

@@ -61,7 +61,7 @@ const accessFields = {
   secondsPerItem: accessLimitField("How long a buyer may hold an item, summed over successive holds."),
 };
 const hideSalesFigures = describe(
-  "If true, strangers and buyers are not told how much was sold (docs/access.md).",
+  "If true, strangers and buyers are not told how much was sold (docs/build/access.md).",
   flag,
 );
 const accessReply = namedSchema("Access", reply(accessFields, { hideSalesFigures }));

@@ -93,7 +93,7 @@ export const api = featureApi({
   routes: [
     route("POST /customers/forget", {
       summary:
-        "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/erasure.md). It is refused while one of their orders is not yet shipped, or a refund may be unpaid. If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
+        "Erase a customer's personal data, such as the name and payment references in their orders and holds (docs/office/erase-a-customer.md). It is refused while one of their orders is not yet shipped, or a refund may be unpaid. If a waiting list has offered units to the customer, that offer ends. If the reply has `next`, send the request again with that value as `after`.",
       allow: allowOperators(),
       body: annotate(erasureRequestSchema, { examples: [{ customer: "c-1093" }] }),
       reply: data(

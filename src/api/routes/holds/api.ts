@@ -321,7 +321,7 @@ export const api = featureApi({
     "too-many-holds": {
       status: 409,
       meaning:
-        "Together, the market's active holds would exceed their limit of 100,000 parts. A part is roughly one line of a hold (docs/reference/stock.md#parts-of-an-order). Try again later, or order without a hold.",
+        "Together, the market's active holds would exceed their limit of 100,000 parts. A part is roughly one line of a hold (docs/build/stock.md#parts-of-an-order). Try again later, or order without a hold.",
       message: "The market has reached its limit on active holds. Try again later, or order without a hold.",
     },
   },

@@ -25,7 +25,7 @@ export const api = featureApi({
     "refund-due": {
       status: 409,
       meaning:
-        "The buyer has paid for a hold, but Bazaar cannot create an order for that payment. Refund the payment (docs/payments.md).",
+        "The buyer has paid for a hold, but Bazaar cannot create an order for that payment. Refund the payment (docs/build/payments.md).",
       isFinal: true,
       facts: { cause: refundCauseField },
       message: (refusal) =>

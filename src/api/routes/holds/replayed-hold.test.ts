@@ -1,4 +1,4 @@
-/** Tries idempotency keys (docs/api.md) on drawn histories of a hold. Each repeated reply is compared with the first. */
+/** Tries idempotency keys (docs/build/api.md) on drawn histories of a hold. Each repeated reply is compared with the first. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";

@@ -155,7 +155,7 @@ function itemChangeSchema({ other }: TextSchemas): Reader<ItemChange & WithNote>
         text,
       ),
     ),
-    product: removableField("The product of which the item is a variant (docs/stock.md).", newText),
+    product: removableField("The product of which the item is a variant (docs/build/stock.md).", newText),
     options: optional(optionsField),
     uses: removableField(
       "A bundle's components: the other items whose stock each sale of this item takes.",

@@ -136,7 +136,7 @@ export const itemRefusals = {
   "max-quantity-exceeded": {
     status: 409,
     meaning:
-      "The request exceeds the item's limit per order, or would raise its stock above what the market allows for one item (`maxQuantity` in docs/market-files.md).",
+      "The request exceeds the item's limit per order, or would raise its stock above what the market allows for one item (`maxQuantity` in docs/build/market-files.md).",
     facts: { ...itemErrorFields, ...quantityErrorFields, ...productErrorFields },
     message: ({ name, product = name, requested, available }) =>
       `${requested} units of ${quote(product)} are too many: the limit per order or the item's maximum stock allows ${available} at most.`,

@@ -76,7 +76,7 @@ const packingReply = namedSchema(
       at: timestamp,
       lines: array(reply(itemUnitsFields, { ...soldSkuField, unfulfilled: integer, fulfilled: integer })),
       parts: describe(
-        "The pick list: which units to take from which location. Before you pack, fetch this list with a `GET` request, such as `GET /to-ship`. In replies to other requests, the list can be outdated: it shows where the units were reserved, even if you have since sent them to another buyer (docs/reference/shipping.md#ship-from-several-locations).",
+        "The pick list: which units to take from which location. Before you pack, fetch this list with a `GET` request, such as `GET /to-ship`. In replies to other requests, the list can be outdated: it shows where the units were reserved, even if you have since sent them to another buyer (docs/office/shipping.md#ship-from-several-locations).",
         partsReply,
       ),
       fullyRefunded: describe("True if the order's whole payment has been refunded.", boolean),

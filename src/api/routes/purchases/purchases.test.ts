@@ -1,4 +1,4 @@
-/** The remedies of docs/payouts.md, and what the market shows meanwhile. test/payouts draws whole histories. */
+/** The remedies of docs/build/payouts.md, and what the market shows meanwhile. test/payouts draws whole histories. */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { BazaarClient, type PaymentProvider } from "../../../client/index.ts";

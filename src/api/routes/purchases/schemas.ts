@@ -28,9 +28,9 @@ import { balanceReply } from "../orders/fields/schemas.ts";
 
 const outcomeMeaning =
   "What your payout program found when it compared the recorded refunds with the payment provider's records. Staff must look at every outcome other than `settled`.";
-const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/payouts.md#reasons).";
+const reasonMeaning = "Why the outcome is `unknown` or `refused` (docs/build/payouts.md#reasons).";
 const amountMeaning =
-  "If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/payouts.md#reasons).";
+  "If a payout has a problem, this is the amount involved, such as the amount of a refund that failed. Its meaning depends on the outcome and the reason (docs/build/payouts.md#reasons).";
 const failedMinorMeaning =
   "The total amount of the refunds that your payout program has seen fail at the payment provider.";
 const transferKeyMeaning =
@@ -149,7 +149,7 @@ export const purchaseReply = namedSchema(
         reply(outcomeFacts),
       ),
       payout: describe(
-        "The latest recorded result of paying out the purchase's refunds (docs/payouts.md).",
+        "The latest recorded result of paying out the purchase's refunds (docs/build/payouts.md).",
         reply(
           {
             outcome: describe(outcomeMeaning, stringEnum(...payoutOutcomes)),
@@ -170,7 +170,7 @@ export const purchaseReply = namedSchema(
       need: describe(
         "Present if the purchase's payments or refunds need the staff's attention, and says why.",
         reply({
-          reason: describe("What is wrong (docs/payouts.md#reasons).", stringEnum(...needReasons)),
+          reason: describe("What is wrong (docs/build/payouts.md#reasons).", stringEnum(...needReasons)),
           amountMinor: describe(amountMeaning, integer),
         }),
       ),

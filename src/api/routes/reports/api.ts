@@ -22,7 +22,7 @@ const salesFields = { revenueMinor: integer, orders: integer, units: integer };
 
 const taxAmounts = { collectedMinor: integer, refundedMinor: integer, netMinor: integer };
 const undetermined = describe(
-  "The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/reference/reports.md#taxable-amounts).",
+  "The number of payments and refunds that `taxable` leaves out, because Bazaar cannot tell on what amount their tax was charged (docs/office/reports.md#taxable-amounts).",
   integer,
 );
 

@@ -292,7 +292,7 @@ export const api = featureApi({
     },
     "waiting-list-full": {
       status: 409,
-      meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
+      meaning: "The waiting lists have reached their limit (docs/build/waiting-lists.md).",
       message: `A waiting-list limit is reached: a customer can wait for at most ${waitingListLimits.perCustomer} items, and the market keeps at most ${waitingListLimits.entries.toLocaleString("en-US")} entries. Leave another list first, with DELETE /waiting-list/{id}. The shop can remove many entries with POST /waiting-list/remove.`,
     },
     "entry-not-found": {

@@ -358,7 +358,7 @@ export const api = featureApi({
     "not-admitted": {
       status: 403,
       meaning:
-        "The items are in a sale, so the request needs the `ticket` of a buyer whose turn it is. `why` says what is wrong, such as `no-ticket` (docs/waiting-room.md).",
+        "The items are in a sale, so the request needs the `ticket` of a buyer whose turn it is. `why` says what is wrong, such as `no-ticket` (docs/build/waiting-room.md).",
       facts: { ...saleErrorFields, why: stringEnum(...Object.keys(admissionAdvice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${admissionAdvice[why]}`,
     },
@@ -381,7 +381,7 @@ export const api = featureApi({
     "item-protected": {
       status: 409,
       meaning:
-        "The edit of the item would let buyers bypass a sale's queue or a limit. `by` names the sale, product or quota that would be bypassed (docs/waiting-room.md).",
+        "The edit of the item would let buyers bypass a sale's queue or a limit. `by` names the sale, product or quota that would be bypassed (docs/build/waiting-room.md).",
       facts: { name: string, why: stringEnum(...Object.keys(itemProtectedMessages)), by: string },
       message: ({ name, why, by }) => itemProtectedMessages[why](quote(name), quote(by)),
     },

@@ -189,7 +189,7 @@ export const saleReply = namedSchema(
       ),
       waiting: describe("An estimate of the buyers in the queue.", integer),
       admitsIn: describe(
-        "The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/reference/sales.md).",
+        "The number of seconds until the sale begins to admit buyers. If the queue is very long, admissions can be delayed after the sale opens or the market is restored (docs/build/waiting-room.md#exact-rules).",
         integer,
       ),
     },

@@ -1,10 +1,10 @@
-/** Runs the example webhook receiver from docs/webhooks.md, exactly as it is written there, in a child process. */
+/** Runs the example webhook receiver from docs/build/webhooks.md, exactly as it is written there, in a child process. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 
-const webhooksDocUrl = new URL("../../../../docs/webhooks.md", import.meta.url);
+const webhooksDocUrl = new URL("../../../../docs/build/webhooks.md", import.meta.url);
 
 export interface ReceiverExample {
   /** The receiver's output: the id of each new change. */
@@ -18,7 +18,7 @@ export async function startReceiver(
   const program = /^```js\n(.*?)^```$/ms.exec(readFileSync(webhooksDocUrl, "utf8"))?.[1];
   if (program === undefined)
     throw new Error(
-      "docs/webhooks.md must contain the example receiver in a js code block, but none was found",
+      "docs/build/webhooks.md must contain the example receiver in a js code block, but none was found",
     );
   const child = spawn(
     process.execPath,

@@ -1,6 +1,6 @@
 /**
  * Tests webhooks end to end: through a front-end's API, to receivers on loopback, including the example in
- * docs/webhooks.md.
+ * docs/build/webhooks.md.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";

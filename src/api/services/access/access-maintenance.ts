@@ -15,7 +15,7 @@ import { submitCommand } from "../../http/writes/submit-command.ts";
 import { AccessCopy } from "./access-copy.ts";
 import { AccessGate } from "./gate.ts";
 
-const openMarketAdvice = `Anybody can order without paying. For a real sale use ${quoteCommand("access", "shop")} (docs/access.md).`;
+const openMarketAdvice = `Anybody can order without paying. For a real sale use ${quoteCommand("access", "shop")} (docs/build/access.md).`;
 
 export class AccessMaintenance implements BackgroundHooks {
   readonly gate: AccessGate;

@@ -1,7 +1,7 @@
 /**
  * One client's connection, from its first byte to its close. This class owns the socket, and routes each request. A
  * simple request on an idle connection is offered to `answerDirectly`, a fast path that bypasses Node's HTTP server.
- * Everything else goes to Node's HTTP server through a stream. See docs/design/connections.md.
+ * Everything else goes to Node's HTTP server through a stream. See docs/internals/connections.md.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";

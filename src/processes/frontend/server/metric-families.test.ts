@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { featureApis, featureMetrics } from "../../../api/routes/index.ts";
 import { metricFamilies } from "../../../protocol/metrics.ts";
+import { readSection } from "../../../ui/manual/read-section.test-support.ts";
 
 test("metric names follow Prometheus conventions: counters end in `_total`, and histograms in `_seconds`", () => {
   for (const [name, { type, help }] of Object.entries({ ...metricFamilies, ...featureMetrics })) {
@@ -30,10 +31,8 @@ test("the BazaarDiskHangs alert fires without delay when a log write has been pe
   assert.equal(metricFamilies.bazaar_log_write_pending_seconds.type, "gauge");
 });
 
-test("docs/reference/monitoring.md explains exactly the alerts that exist", () => {
-  const page = readFileSync(new URL("../../../../docs/reference/monitoring.md", import.meta.url), "utf8");
-  const [, section = ""] = page.split("\n## Alerts\n");
-  const [table = ""] = section.split("\n## ");
+test("docs/operate/monitoring.md explains exactly the alerts that exist", () => {
+  const table = readSection("docs/operate/monitoring.md#alerts");
   const explained = Array.from(table.matchAll(/^\| ([A-Z]\w+) \|/gm), ([, name]) => `Bazaar${name}`);
   assert.deepEqual(explained.toSorted(), [...readAlertRules().keys()].toSorted());
 });

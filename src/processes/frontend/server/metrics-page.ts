@@ -4,7 +4,7 @@
  * each series belongs to.
  *
  * No client library is used, because those libraries keep the metrics of only one process: see
- * docs/design/decisions.md.
+ * docs/internals/decisions.md.
  */
 import { type DurationCounts, durationBucketBounds } from "../../../lib/duration-histogram.ts";
 import type { MetricFamily } from "../../../lib/metric.ts";

@@ -123,7 +123,9 @@ export async function askStatus(data: string): Promise<ClusterStatus> {
   throw new CommandFailure(
     exitCodes.failure,
     `The market in ${resolvePath(data)} was started by a version before 1.0, which cannot work together with this one.`,
-    [`Stop the market with ${quoteCommand("down")}, and start it with this version (docs/upgrade.md).`],
+    [
+      `Stop the market with ${quoteCommand("down")}, and start it with this version (docs/operate/upgrade.md).`,
+    ],
   );
 }
 

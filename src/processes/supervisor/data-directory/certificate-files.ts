@@ -103,7 +103,7 @@ export class CertificateFiles {
     if ("problem" in first)
       throw usageFailure(
         first.problem,
-        "docs/tls.md says what the files for --tls-cert and --tls-key must contain.",
+        "docs/operate/https-and-proxies.md says what the files for --tls-cert and --tls-key must contain.",
       );
     return new CertificateFiles(paths, first);
   }

@@ -241,7 +241,7 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
     const { engine, market } = parsed.file;
     const toChangeItems =
       `To change the items of this market, start it without --market, and send \`POST /${market.resource}\` to add an item and ` +
-      `\`PATCH /${market.resource}/NAME\` to change one: see docs/market-files.md.`;
+      `\`PATCH /${market.resource}/NAME\` to change one: see docs/build/market-files.md.`;
     throw usageFailure(
       `The market in ${directory} does not match the flags: ${differences.join("; ")}.`,
       ...(isEditedMarket(parsed.file, requested.market)
@@ -251,7 +251,9 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
         ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
         : `Start this market with ${engineFlagOf(parsed.file)}${isExternalEngine(engine) ? "://HOST (or --join, if this host joined it)" : ` and without ${requested.engine === "course" ? "--protocol" : "--join"}`}, or create a new one with another --data DIR.`,
       ...(engine === "embedded" && isExternalEngine(requested.engine ?? engine)
-        ? ["To keep its log in etcd or PostgreSQL, restore it with --log: see docs/reference/hosts.md."]
+        ? [
+            "To keep its log in etcd or PostgreSQL, restore it with --log: see docs/operate/several-machines.md#exact-rules.",
+          ]
         : []),
     );
   }

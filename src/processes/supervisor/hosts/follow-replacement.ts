@@ -62,7 +62,7 @@ export async function followReplacement(host: ReplacedHost): Promise<void> {
     copyHostSettings(old, next, host.archive);
     writeSuccessor(given, old, next);
     warn(
-      `A recovery has replaced the market in ${old}, so this host continues in ${next}. The old data is set aside. Unless \`recover\` ran on this host, it may have orders that were not counted (docs/recovery.md).`,
+      `A recovery has replaced the market in ${old}, so this host continues in ${next}. The old data is set aside. Unless \`recover\` ran on this host, it may have orders that were not counted (docs/operate/recovery.md).`,
     );
   } finally {
     lock.release();

@@ -282,7 +282,7 @@ export function claimLog(url: string, file: ClusterFile, secret: string): Promis
     if (found?.file.cluster === file.cluster) return;
     throw usageFailure(
       `The log at this address belongs to another market${found === undefined ? "" : `, "${found.file.market.name}"`}.`,
-      "Check the address and --data. If etcd or PostgreSQL has lost this market, restore it: see docs/recovery.md.",
+      "Check the address and --data. If etcd or PostgreSQL has lost this market, restore it: see docs/operate/recovery.md.",
       "If the market there has replaced this one, as after a restore, use --join with an empty data directory.",
     );
   });

@@ -188,7 +188,7 @@ const kindsNeedingSeparateProcesses: ReadonlySet<HandledKind> = new Set([
   "member-remove",
 ]);
 const standaloneRefusalMessage =
-  "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone. docs/standalone.md shows how to add replicas.";
+  "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone. docs/operate/one-process.md shows how to add replicas.";
 
 /** The reply to `down`. It repeats the warnings of the stop, because its user may not see the output of `up`. */
 export const stoppedReply = ({ stopWarnings = new Set() }: Supervisor, message: string): ControlReply =>

@@ -54,7 +54,7 @@ export function parseBucket(location: string, environment: Environment): Bucket 
   if (credentials === undefined) {
     throw usageFailure(
       `The archive ${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
-      "Set both variables. Or unset both, and either set AWS_PROFILE to use a profile, or set AWS_EC2_METADATA_DISABLED=false to use the EC2 instance's role (docs/backups.md).",
+      "Set both variables. Or unset both, and either set AWS_PROFILE to use a profile, or set AWS_EC2_METADATA_DISABLED=false to use the EC2 instance's role (docs/operate/backups.md).",
     );
   }
   const prefix = path === "" ? "" : `${path.slice(1)}/`;

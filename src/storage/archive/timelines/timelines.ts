@@ -1,6 +1,6 @@
 /**
  * A copy of a market's log has the same id as its original, so both write to one folder of the archive. A *timeline*
- * presents one of the folder's histories as if it were alone there. See docs/design/recovery.md.
+ * presents one of the folder's histories as if it were alone there. See docs/internals/how-recovery-works.md.
  */
 import { readFirstAndLastChunks } from "../../backup/chunks.ts";
 import { decodeMarketOrigin } from "../../backup/metadata.ts";

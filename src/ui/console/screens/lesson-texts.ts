@@ -23,7 +23,7 @@ export const lessonTexts: readonly LessonText[] = [
     choices: ["Nothing: nobody remembers it", "The order, if the leader comes back first", "All of it"],
     right: 2,
     reason: "The answer came only when two of three disks had the order. Any new leader finds it there.",
-    page: "1-durable.md",
+    page: "1-everything-dies.md",
     stories: { "order-lost": "A confirmed order is lost" },
   },
   {
@@ -34,7 +34,7 @@ export const lessonTexts: readonly LessonText[] = [
     choices: ["21", "2: one for each leader", "1"],
     right: 2,
     reason: "The answers are part of the replicated state, so the next leader knows them too.",
-    page: "2-exactly-once.md",
+    page: "2-same-order.md",
     stories: { "reply-lost": "A reply is lost" },
   },
   {
@@ -46,7 +46,7 @@ export const lessonTexts: readonly LessonText[] = [
     right: 0,
     reason:
       "One log decides the sequence of all orders. Each order and its effect on the stock are one entry.",
-    page: "3-one-log.md",
+    page: "3-ten-seats.md",
     stories: { "sold-twice": "The last copy is sold twice", "leader-dies": "A leader dies after writing" },
   },
   {
@@ -58,7 +58,7 @@ export const lessonTexts: readonly LessonText[] = [
     right: 1,
     reason:
       "It may use its cache only while it has a lease, and its own clock tells it that the lease has expired.",
-    page: "4-coherent.md",
+    page: "4-front-end-oversleeps.md",
     stories: { "invalidation-lost": "An invalidation is lost" },
   },
   {
@@ -69,7 +69,7 @@ export const lessonTexts: readonly LessonText[] = [
     choices: ["An error: it has to order again", "A slow answer", "Nothing at all"],
     right: 1,
     reason: "The front-end keeps the order, and sends it to the next leader under the same id.",
-    page: "5-available.md",
+    page: "5-leader-dies.md",
     stories: { "leader-returns": "A paused leader returns" },
   },
   {
@@ -80,7 +80,7 @@ export const lessonTexts: readonly LessonText[] = [
     choices: ["The old leader, which clients still reach", "Both sides", "The others, with a new leader"],
     right: 2,
     reason: "An order needs two of three disks. The old leader has only its own.",
-    page: "6-partitioned.md",
+    page: "6-leader-whom-nobody-hears.md",
   },
   {
     title: "No, and I do not know",
@@ -90,7 +90,7 @@ export const lessonTexts: readonly LessonText[] = [
     choices: ["That the order failed", "That the outcome is unknown", "That the order was carried out"],
     right: 1,
     reason: "The order may have been carried out. Sent again under its key, it gets its true answer.",
-    page: "7-honest.md",
+    page: "7-i-do-not-know.md",
   },
   {
     title: "A disk is gone",
@@ -104,6 +104,6 @@ export const lessonTexts: readonly LessonText[] = [
     ],
     right: 1,
     reason: "It may have voted already, but the disk that knew it is gone. So it first recovers.",
-    page: "8-identical.md",
+    page: "8-disk-is-gone.md",
   },
 ];

@@ -45,7 +45,7 @@ const orderTextFields = {
   reference: optionalOrNull(describe("Your own label, by which orders can be listed.", text)),
   customer: optionalOrNull(
     describe(
-      "Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/api.md#customers).",
+      "Your id for the customer. Bazaar uses it to list their orders, to enforce purchase limits, and to erase their data (docs/build/api.md#customers).",
       text,
     ),
   ),
@@ -195,7 +195,7 @@ export function linesSchema(side: Side): Reader {
  */
 export function orderSchemas(side: Side, more: Entries = {}): readonly Reader[] {
   const selling =
-    "Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/market-files.md).";
+    "Whether the customer buys, which is the default, or sells. An order of type `sell` adds units to the stock. The market's setting `sides` must allow that type (docs/build/market-files.md).";
   const ofSide =
     side === "buy"
       ? { type: optional(oneOfWords(side)), ...purchaseFields }

@@ -177,7 +177,7 @@ test("the command in the upgrade guide lists the orders that older rules overpai
   await ok("POST /orders/2/cancel");
   await reverse(2, 3);
   await takeBack(oneUnitOf(0), { refundMinor: 10_500 }, 4);
-  const guide = readFileSync(new URL("../../../../../docs/upgrade.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../../../../docs/operate/upgrade.md", import.meta.url), "utf8");
   const [, command = ""] = /## Find overpaid orders.*?```sh\n(.*?)```/s.exec(guide) ?? [];
   const { stdout } = await promisify(execFile)(
     "sh",

@@ -57,7 +57,7 @@ const newFulfillmentSchema = object("a fulfillment", {
   ),
   location: optional(
     describe(
-      "The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/reference/shipping.md#ship-from-several-locations).",
+      "The location from which the parcel is sent. By default, each unit leaves the location that the pick list, `GET /to-ship`, names for it (docs/office/shipping.md#ship-from-several-locations).",
       text,
     ),
   ),
