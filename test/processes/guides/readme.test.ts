@@ -1,5 +1,5 @@
 /**
- * Runs the commands in the first sections of README.md exactly as written (except `npm ci`), and checks that they do
+ * Runs the commands in the first sections of README.md exactly as written (except `npm ci` and `npm test`), and checks that they do
  * what the text says. Also tests two errors of `npm start`.
  */
 import assert from "node:assert/strict";
@@ -20,7 +20,7 @@ const recoveryTimeoutMs = 60_000;
 /** Returns the README's text between two headings. */
 function readmeBetween(first: string, last: string): string {
   const readme = readFileSync(join(root, "README.md"), "utf8");
-  return new RegExp(`^## ${first}\n([\\s\\S]*?)^## ${last}`, "m").exec(readme)?.[1] ?? "";
+  return new RegExp(`^${first}\n([\\s\\S]*?)^${last}`, "m").exec(readme)?.[1] ?? "";
 }
 
 /** Returns the lines of each `sh` code block. */
@@ -28,7 +28,7 @@ const commandBlocks = (text: string): readonly (readonly string[])[] =>
   [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block = ""]) => block.trim().split("\n"));
 
 const inlineCommands = (text: string): string[] =>
-  Array.from(text.matchAll(/`((?:npm|node) [^`]+)`/g), ([, line = ""]) => line);
+  Array.from(text.matchAll(/`((?:npm|npx|node) [^`]+)`/g), ([, line = ""]) => line);
 
 async function assertPortFree(port: number): Promise<void> {
   const server = createServer().listen(port, "127.0.0.1");
@@ -41,17 +41,11 @@ async function assertPortFree(port: number): Promise<void> {
 
 /** Runs the commands for the published systems, row by row, and leaves their data in the terminal's folder. */
 async function runPublishedSystems(terminal: Terminal): Promise<void> {
-  const section = readmeBetween("Four published systems", "Quick start");
-  const [install, ...commands] = inlineCommands(section);
+  const section = readmeBetween("## Four published systems", "## See it survive");
+  const commands = inlineCommands(section.match(/^\|.*/gm)?.join() ?? "");
   const [kill = "", orderAgain = ""] = commandBlocks(section).flat();
-  const [tier = "", demo, ...others] = inlineCommands(
-    readmeBetween("Study the published systems", "Sell with it"),
-  );
-  assert.deepEqual(
-    [install, commands.length, others],
-    ["npm ci", 12, []],
-    "the README's commands are others: adapt this test to them",
-  );
+  const [tier = "", demo] = inlineCommands(section).slice(-2);
+  assert.equal(commands.length, 12, "the README's commands are others: adapt this test to them");
   const runUntil = async (line: string, ready: RegExp, use?: () => Promise<void>): Promise<void> => {
     const { child, said } = terminal.spawnCommand(line);
     const ended = once(child, "close");
@@ -88,9 +82,11 @@ async function runPublishedSystems(terminal: Terminal): Promise<void> {
 }
 
 test("the README's commands do what it says, in their order and in one folder", async (t) => {
-  const blocks = commandBlocks(readmeBetween("Quick start", "Promises"));
+  const blocks = commandBlocks(
+    readmeBetween("# Bazaar", "## Four") + readmeBetween("## See it survive", "## Sell with it"),
+  );
   const counts = blocks.map((lines) => lines.length);
-  assert.deepEqual(counts, [1, 1, 2, 3, 2], "the README's commands are others: adapt this test to them");
+  assert.deepEqual(counts, [2, 1, 2, 3, 2], "the README's commands are others: adapt this test to them");
   const [[start = ""] = [], [restart = ""] = [], order = [], look = [], shop = []] = blocks;
   const ports = new Set(blocks.flat().flatMap((line) => /http:\/\/127\.0\.0\.1:(\d+)/.exec(line)?.[1] ?? []));
   assert.equal(ports.size, 1);

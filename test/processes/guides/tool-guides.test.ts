@@ -158,10 +158,10 @@ async function startMarket(reader: GuideReader, command: string): Promise<void> 
   await reader.start(command, /ready in/);
 }
 
-test("docs/reference/configuration.md passes flags through npm, and a variable overrides its file", async (t) => {
+test("docs/reference/configuration.md starts a market with its flags, and a variable overrides its file", async (t) => {
   const reader = await GuideReader.open(t);
   reader.replacements.set("8080", `${reader.port}`).set("/var/lib/bazaar", "own-data");
-  await startMarket(reader, codeBlock("reference/configuration", "npm start"));
+  await reader.type(codeBlock("reference/configuration", "bazaar up"));
   assert.equal((await call(`http://127.0.0.1:${reader.port}/products/Tux`)).status, 200);
   await reader.save("bazaar.json", codeBlock("reference/configuration", "min-access"));
   await reader.type(`mkdir tls
