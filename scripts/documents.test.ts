@@ -10,7 +10,7 @@ import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
 import { readSection } from "../src/ui/manual/read-section.test-support.ts";
 import { root } from "./check.ts";
 
-const markdownPaths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
+const markdownPaths = globSync(["*.md", "docs/**/*.md", "published/README.md"], { cwd: root });
 const readRepositoryFile = (path: string): string => readFileSync(join(root, path), "utf8");
 const stripCodeBlocks = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, "");
 
@@ -35,7 +35,7 @@ function addressExists(address: string): boolean {
 }
 
 /** Every link from a page into the repository. Its `address` starts at the repository's root. */
-const links = [...markdownPaths, "published/README.md"].flatMap((page) =>
+const links = markdownPaths.flatMap((page) =>
   Array.from(
     stripCodeBlocks(readRepositoryFile(page)).matchAll(/\]\((?!https?:)([^()\s]+)\)/g),
     ([, target = ""]) => ({
@@ -49,6 +49,15 @@ test("every link in the docs points to an existing file, and every anchor to an 
   assert(links.length > 100);
   assert.deepEqual(
     links.filter(({ address }) => !addressExists(address)),
+    [],
+  );
+});
+
+// The served manual would show such a link as plain text, as it shows the links to source files.
+test("no page links to a Markdown file or to a folder of docs/ that the served manual lacks", () => {
+  const paths = links.map(({ address }) => address.replace(/#.*/, ""));
+  assert.deepEqual(
+    paths.filter((path) => /\.md$|^docs(\/\w+)?\/?$/.test(path) && !markdownPaths.includes(path)),
     [],
   );
 });

@@ -22,6 +22,10 @@ export interface Manual {
   readonly pages: ReadonlyMap<string, { readonly html: Uint8Array<ArrayBuffer>; readonly policy: string }>;
 }
 
+/** The pages that are no guides for a shop. In the other pages, the guide ends at the heading "Exact rules". */
+const backgroundPages =
+  /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|published|docs\/(reference|internals|course|\w+\/README))/;
+
 const pictureTypes: Readonly<Record<string, string>> = { png: "image/png", svg: "image/svg+xml" };
 
 function readPicture(folder: URL, path: string): string | undefined {
@@ -96,6 +100,7 @@ export function renderManual(folder: URL): Manual {
       isPage: (target) => all.some((other) => other.path === resolveLinkPath(path, target)),
       picture: (target) => readPicture(folder, resolveLinkPath(path, target)),
     });
+    const rulesStart = headings.findIndex(({ anchor }) => anchor === "exact-rules");
     for (const [i, { anchor, text: heading }] of headings.entries())
       passages.push({
         id: `${path}#${anchor}`,
@@ -103,6 +108,7 @@ export function renderManual(folder: URL): Manual {
         topics: i === 0 ? topics : "",
         heading,
         text: texts[i] ?? "",
+        isBackground: backgroundPages.test(path) || (rulesStart !== -1 && i >= rulesStart),
       });
     const main = `<main id="_main" class="card">\n${html}${renderPreviousNextLinks(sections, path, root)}</main>`;
     const body = `${renderSidebar(sections, path, root, headings)}\n${main}`;

@@ -34,6 +34,23 @@ test('searching the manual for a common term, such as "refund", ranks a heading 
   }
 });
 
+test('a search for "restore a backup" leads with the command', () => {
+  for (const query of ["restore a backup", "Restore backup", "how do I restore a backup"])
+    assert.match(
+      search(query)[0]?.excerpt.join("") ?? "",
+      /^(\$ )?(npx --no-install )?bazaar restore /,
+      query,
+    );
+});
+
+test("every passage that the search can find is a heading of a served page", () => {
+  const ids = Array.from(htmlAt("search.html").matchAll(/{"id":"(.+?)#(.*?)","page"/g));
+  assert.ok(ids.length > pages.size);
+  const html = new Map(Array.from(pages.keys(), (path) => [path, htmlAt(path)]));
+  for (const [, path = "", anchor] of ids)
+    assert.ok(html.get(path)?.includes(` id="${anchor}">`), `${path}#${anchor}`);
+});
+
 test("a filler word such as `after` is searched for if it is the whole query", () => {
   assert.notEqual(search("after").length, 0);
 });

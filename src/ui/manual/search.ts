@@ -11,6 +11,8 @@ export interface Passage {
   readonly topics: string;
   readonly heading: string;
   readonly text: string;
+  /** Set for reference and background passages, which rank below the guides. */
+  readonly isBackground?: boolean;
 }
 
 export interface Hit extends Pick<Passage, "id" | "page" | "heading"> {
@@ -29,13 +31,11 @@ export function createSearch(
   /** Splits text into words. An identifier such as `hold-changed` counts as one word. */
   const words = (text: string): string[] => text.match(/[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu) ?? [];
   const parts = (text: string): string[] => words(text.replace(/[-_]/g, " "));
-  /** Matches the paths of reference and background pages, which rank below the guides. */
-  const background = /^(CHANGELOG|CONTRIBUTING|ARCHITECTURE|docs\/(reference|internals|course|\w+\/README))/;
   /** Matches the filler words of a question. In a heading, they would outweigh the words that name the subject. */
   const stopWord = /^(a|after|an|and|are|can|do|does|for|how|i|in|is|it|long|my|of|the|to|what|when|why)$/i;
   const index = new Index<Passage>({
     fields: ["page", "topics", "heading", "text"],
-    storeFields: ["page", "heading", "text"],
+    storeFields: ["page", "heading", "text", "isBackground"],
     tokenize: (text) => words(text).flatMap((word) => (/[-_]/.test(word) ? [word, ...parts(word)] : word)),
     // Strip a final "s", so that a plural matches its singular. "https" is not a plural.
     processTerm: (word) => word.toLowerCase().replace(/(?<=\w{3})(?<!http)s$/, ""),
@@ -54,7 +54,7 @@ export function createSearch(
     const exact = index.search(subject, { tokenize: words, combineWith: "AND" });
     const found = exact.length > 0 ? exact : index.search(subject, { tokenize: parts, combineWith: "OR" });
     for (const hit of found) {
-      if (background.test(hit.id)) hit.score *= 0.4;
+      if (hit.isBackground) hit.score *= 0.4;
       // Boost passages that contain the query as an exact phrase, and more so if it is near the start, where a passage
       // names its subject.
       const at = `${hit.heading} ${hit.text}`.toLowerCase().indexOf(query);
