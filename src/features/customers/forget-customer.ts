@@ -34,7 +34,7 @@ import {
 } from "../../market/state/transaction.ts";
 import type { Table } from "../../market/tables/table.ts";
 import { customerId, customerRules, resetPurchases } from "./purchases.ts";
-import { findUnfinishedOrders, type ordersUnfinished } from "./unfinished-orders.ts";
+import { findRefusedHolds, findUnfinishedOrders, type ordersUnfinished } from "./unfinished-orders.ts";
 
 /**
  * The command says how to erase, and not the rules, so that it does the same when a restore repeats it in a market with
@@ -48,7 +48,7 @@ interface ErasureRequest {
   readonly sharedNotes?: true;
   /** The rows that were created at these positions are erased instead, unless they name a customer. */
   readonly ownerless?: readonly Position[];
-  /** Nothing is erased if an order is unfinished. An order of a purchase that is not listed leaves its refunds in doubt. */
+  /** Nothing is erased if an order is unfinished, or a payment was refused. An order of a purchase that is not listed leaves its refunds in doubt. */
   readonly ifFinished?: { readonly linkedOrders: readonly OrderNumber[] };
 }
 
@@ -75,6 +75,8 @@ export function forgetCustomer(
       ? listed?.has(row.position) === true
       : !listed && customerId(market, row.customer) === id) &&
     (row.rank ?? row.position) <= positionBefore;
+  const loadEarlierRow = (position: Position): JournalRow | undefined =>
+    position > positionBefore ? undefined : loadJournalRow(transaction, position);
   if (ifFinished !== undefined) {
     const loaded = new Set([...listedOrders, ...ifFinished.linkedOrders]);
     const read = (number: OrderNumber) =>
@@ -83,7 +85,13 @@ export function forgetCustomer(
       .flatMap((number) => read(number) ?? [])
       .filter(({ order }) => isTheirs(order));
     const unfinished = findUnfinishedOrders(states, read);
-    if (unfinished.length > 0) return { reason: "orders-unfinished", orders: unfinished };
+    const holds = findRefusedHolds(
+      listedChanges
+        .flatMap((position) => loadEarlierRow(position)?.entries ?? [])
+        .filter((change) => isTheirs(personalRowOf(schema, change))),
+    );
+    if (unfinished.length + holds.length > 0)
+      return { reason: "orders-unfinished", orders: unfinished, holds };
   }
   const orders: OrderNumber[] = [];
   const placedAt = new Set<Position>();
@@ -120,7 +128,7 @@ export function forgetCustomer(
     );
   const changes: Position[] = [];
   for (const position of listedChanges) {
-    const row = position > positionBefore ? undefined : loadJournalRow(transaction, position);
+    const row = loadEarlierRow(position);
     if (row === undefined) continue;
     const theirs = row.entries.map((change) => personalRowOf(schema, change)).filter(isTheirs);
     const acted = row.entries.find(({ kind }) => kind === actorRecorded.name);

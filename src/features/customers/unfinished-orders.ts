@@ -1,9 +1,11 @@
 /**
- * Finds the orders that an erasure must wait for: the shop still needs their address, or their payment's id. The
+ * Finds the orders and holds that prevent an erasure: the shop still needs their address, or their payment's id. The
  * front-end and the rules both ask here.
  */
 import { type CodecValue, flag, list, record, varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import type { AnyChange } from "../../market/changes/change.ts";
 import { hasPersonalTexts } from "../../market/changes/erased-rows.ts";
 import { fulfillmentStateOf } from "../../market/changes/order-units.ts";
 import { balanceOf, providerRefundedAmount } from "../../market/money/balance.ts";
@@ -11,6 +13,10 @@ import { payableAmount } from "../../market/money/payable.ts";
 import { gatherPurchase, isUnsettled, owedAmount, type PurchaseOrders } from "../../market/money/purchase.ts";
 import { refusal } from "../../market/state/reply.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { refundDue } from "../holds/refunds.ts";
+import { describeHold } from "../holds/replies.ts";
+import type { HoldRow } from "../holds/tables.ts";
 
 const unfinishedOrder = record("an unfinished order", {
   number: varint<OrderNumber>(),
@@ -22,9 +28,24 @@ export type UnfinishedOrder = CodecValue<typeof unfinishedOrder>;
 export const ordersUnfinished = refusal(
   "orders-unfinished",
   183,
-  { orders: list(unfinishedOrder, 1) },
-  ({ orders }) => orders.map(({ number }) => number).join(", "),
+  { orders: list(unfinishedOrder), holds: list(hash) },
+  ({ orders, holds }) => [...orders.map(({ number }) => number), ...holds.map(describeHold)].join(", "),
 );
+
+/**
+ * Returns the holds for which `changes` have the id of a refused payment. The shop must refund that payment, and does not
+ * tell the market when it has. So only a caller who insists can erase the id.
+ */
+export function findRefusedHolds(
+  changes: readonly (AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } })[],
+): readonly Hash128[] {
+  const holds = new Map<number, Hash128>();
+  for (const { kind, hold } of changes) {
+    const payment = kind === refundDue.name ? hold?.reference : hold?.payment;
+    if (hold !== undefined && payment !== undefined) holds.set(hold.position, hold.hold);
+  }
+  return [...holds.values()];
+}
 
 export const isUnshipped = (state: OrderState): boolean =>
   (fulfillmentStateOf(state) ?? "fulfilled") !== "fulfilled";

@@ -325,3 +325,23 @@ test("a payment stays shared with an order that a restore drops, until staff nam
   await restored.run(correct(0, "plain"));
   assert.deepEqual(await sharing(), ["payable", "shared with 4", "payable"]);
 });
+
+test("a restore does not repeat an erasure that was refused because of a refused payment", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  await shop.run({ ...hold(1), customer: "ann" } as Command, release(1), buy("Lamp", 10), settle(1));
+  const changes = Array.from({ length: shop.state.market.position }, (_, i) => position(i + 1));
+  const moment = Date.now();
+  const ifFinished = { linkedOrders: [] };
+  const [reply] = await shop.run({
+    kind: "forget-customer",
+    customer: "ann",
+    orders: [],
+    changes,
+    ifFinished,
+  });
+  assert.equal(reply?.kind, "refused");
+
+  const { market, store } = (await shop.restore(moment)).state;
+  const recorded = await findAllChanges(store, { key: holdId(1), through: market.position, limit: 9 });
+  assert.match(JSON.stringify(recorded), /payment-1/);
+});

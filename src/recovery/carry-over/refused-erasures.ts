@@ -1,5 +1,5 @@
 /**
- * Keeps a restore from carrying over an erasure that was refused because of an unfinished order. The log has refused
+ * Keeps a restore from carrying over an erasure that was refused because of an unfinished order or hold. The log has refused
  * commands too, without their outcome. The feed has the erasures that took effect, with the time of their log entry.
  */
 import type { Command } from "../../app/schema.ts";
@@ -35,7 +35,7 @@ export function createRefusedErasureCheck(
     const command = given as Command;
     if (command.kind !== "forget-customer" || !command.ifFinished || entry.index > lastReplayedIndex)
       return false;
-    if (command.orders.length === 0) return false;
+    if (command.orders.length + command.changes.length === 0) return false;
     erasuresByTime ??= Map.groupBy(await readErasures(newest, forkPosition), ({ at }) => at);
     const [orders, changes] = [new Set<number>(command.orders), new Set<number>(command.changes)];
     // Several erasures can have the same time, so the rows must match too.

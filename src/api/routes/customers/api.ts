@@ -5,8 +5,8 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { schema } from "../../../app/schema.ts";
-import { isUnshipped } from "../../../features/customers/unfinished-orders.ts";
+import { type JournalChange, schema } from "../../../app/schema.ts";
+import { findRefusedHolds, isUnshipped } from "../../../features/customers/unfinished-orders.ts";
 import { present } from "../../../lib/assert.ts";
 import { type OrderNumber, orderNumber, type Position } from "../../../lib/units.ts";
 import { personalRowOf } from "../../../market/changes/erased-rows.ts";
@@ -156,7 +156,7 @@ async function findPart(context: RouteContext, request: ErasureRequest): Promise
     const records = purchase
       ? await findOwnerlessRecords(context, reads, purchase, after, rowsMax)
       : await findCustomerRecords(context, reads, request, rowsMax);
-    if (force) return { ...records, position, unfinished: [], linkedOrders: [] };
+    if (force) return { ...records, position, refusedHolds: [], unfinished: [], linkedOrders: [] };
     const checked = await checkOrders(reads, records.orders);
     if (checked === undefined) continue;
     const others = after === 0 && !purchase ? await searchUnfinishedOrders(reads, customer, context.now) : [];
@@ -180,11 +180,11 @@ async function eraseCustomer(
   });
   recordWait(http, "read replica", askedMs);
   if ("reason" in found) return respondProblem(http, found);
-  const { orders, changes, ownerless, next, unfinished, linkedOrders } = found;
-  if (unfinished.length > 0)
+  const { orders, changes, ownerless, next, unfinished, refusedHolds: holds, linkedOrders } = found;
+  if (unfinished.length + holds.length > 0)
     return respondProblem(
       http,
-      refusalToProblem(context, { reason: "orders-unfinished", orders: unfinished }),
+      refusalToProblem(context, { reason: "orders-unfinished", orders: unfinished, holds }),
     );
   let { position } = found;
   // The first request (`after` is 0) always submits an erasure, even if the search found nothing. The market's tables
@@ -244,6 +244,7 @@ async function findCustomerRecords(
 ): Promise<CustomerRecords> {
   const orders = new Set<OrderNumber>();
   const changes = new Set<Position>();
+  const found: JournalChange[] = [];
   const untilMs = context.now() + listLimits.continueMs;
   let next: number | undefined = after;
   while (next !== undefined && orders.size + changes.size === 0 && context.now() < untilMs) {
@@ -252,6 +253,7 @@ async function findCustomerRecords(
     for (const row of page.rows) {
       for (const change of row.changes) {
         if (personalRowOf(schema, change) === undefined) continue;
+        found.push(change);
         if (change.kind === "order-placed" || change.kind === "order-cancelled")
           orders.add(change.order.number);
         else changes.add(row.position);
@@ -265,6 +267,7 @@ async function findCustomerRecords(
   return {
     orders: await readOrdersOf(reads, customer, orders),
     changes,
+    refusedHolds: findRefusedHolds(found),
     next: next ?? (orders.size + changes.size > 0 ? reads.position : undefined),
   };
 }

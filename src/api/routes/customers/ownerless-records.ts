@@ -4,6 +4,7 @@
  * erased name could be recognized, so the caller names an order or a hold instead.
  */
 import { type JournalChange, schema } from "../../../app/schema.ts";
+import { findRefusedHolds } from "../../../features/customers/unfinished-orders.ts";
 import { holdFromJournalChange } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
@@ -93,6 +94,7 @@ export async function findOwnerlessRecords(
   const start = await findNamed(context, reads, named);
   const orders: OrderState[] = [];
   const [changes, ownerless] = [new Set<Position>(), new Set<Position>()];
+  const found: JournalChange[] = [];
   const isFull = (): boolean => Math.max(orders.length, changes.size) >= rowsMax;
   /** Returns whether it has added any. */
   const addRecords = (rows: readonly Row[]): boolean => {
@@ -100,6 +102,7 @@ export async function findOwnerlessRecords(
       .filter((row) => ownerlessIn(row).length > 0)
       .slice(0, isFull() ? 0 : rowsMax - changes.size);
     for (const row of added) changes.add(row.position);
+    found.push(...added.flatMap((row) => row.changes));
     for (const position of added.flatMap(ownerlessIn)) ownerless.add(position);
     return added.length > 0;
   };
@@ -131,5 +134,5 @@ export async function findOwnerlessRecords(
   }
   // After a find the caller must search again, because a change may copy a text before the command erases it.
   const next = changes.size > 0 || scanned < scanEnd ? scanned : undefined;
-  return { orders, changes, ownerless: [...ownerless], next };
+  return { orders, changes, refusedHolds: findRefusedHolds(found), ownerless: [...ownerless], next };
 }

@@ -4,6 +4,7 @@
  */
 import type { Refusal } from "../../../app/schema.ts";
 import { findUnfinishedOrders, type UnfinishedOrder } from "../../../features/customers/unfinished-orders.ts";
+import { formatHash } from "../../../lib/hash128.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { collectPurchase } from "../../../market/money/purchase.ts";
 import type { OrderState } from "../../../market/tables/rows.ts";
@@ -76,12 +77,14 @@ function nameOrders(orders: readonly UnfinishedOrder[], reason: "unshipped" | "u
   return names.slice(0, namedOrdersMax).join(", ") + (names.length > namedOrdersMax ? " and more" : "");
 }
 
-function explain({ orders }: Extract<Refusal, { reason: "orders-unfinished" }>): string {
+function explain({ orders, holds }: Extract<Refusal, { reason: "orders-unfinished" }>): string {
   const [unshipped, unpaid] = [nameOrders(orders, "unshipped"), nameOrders(orders, "unpaidRefund")];
   return [
     "The erasure was refused, because it would remove an address or a payment's id that you still need.",
     unshipped && `Not yet shipped: ${unshipped}. Ship or cancel these orders.`,
     unpaid && `A refund may be unpaid: ${unpaid}. Pay it out, or settle the purchase by hand.`,
+    holds.length > 0 &&
+      `A payment was refused for the hold ${holds.slice(0, namedOrdersMax).map(formatHash).join(", ")}. Check at your payment provider that it was refunded, and then erase anyway.`,
   ]
     .filter(Boolean)
     .join(" ");
@@ -96,8 +99,16 @@ export const unfinishedOrdersView: RefusalView<Extract<Refusal, { reason: "order
       "The orders that prevent the erasure. If a customer has very many, only some are listed.",
       array(reply({ number: integer, unshipped: boolean, unpaidRefund: boolean })),
     ),
+    holds: describe(
+      "The holds for which a payment was refused. Bazaar cannot know whether you have refunded it, so only `force` erases its id.",
+      array(string),
+    ),
     plainMessage: optional(string),
   },
-  values: (refusal) => ({ orders: refusal.orders, plainMessage: explain(refusal) }),
+  values: (refusal) => ({
+    orders: refusal.orders,
+    holds: refusal.holds.map(formatHash),
+    plainMessage: explain(refusal),
+  }),
   message: (refusal) => `${explain(refusal)} To erase anyway, send "force": true.`,
 };

@@ -69,6 +69,58 @@ test("a guest's purchase is protected, whether it is named by its order or its h
   assert.equal((await ok("GET /orders/0")).metadata, undefined);
 });
 
+test("among drawn checkouts, only `force` erases the id of a refused payment", async (t) => {
+  const { add, ok, send } = await openShop(t);
+  const random = seededRandom(testSeed);
+  const outcomes = new Set<boolean>();
+  for (let round = 0; round < 30; round++) {
+    const [name, customer] = [`Piece ${round}`, random() < 0.6 ? `buyer-${round}` : undefined];
+    await add(name, { priceMinor: 100, quantity: 1, requiresShipping: false });
+    const { id: hold } = await ok("POST /holds", { name, quantity: 1, customer, reference: "basket" });
+    if (random() < 0.5) await ok(`DELETE /holds/${hold}`);
+    if (random() < 0.5) await send("POST /orders", { name, quantity: 1 });
+    let isRefused = false;
+    for (let payments = integerBetween(random, 0, 2); payments > 0; payments--) {
+      const payment = { reference: `pi_${round}_${payments}`, ifExpired: "retake" };
+      const { data: order } = await send(`POST /holds/${hold}/confirm`, payment);
+      isRefused ||= order?.reference !== payment.reference;
+    }
+    const subject = customer ? { customer } : { hold };
+    const { error } = await send(forget, subject);
+    const what = `seed ${testSeed}, round ${round}`;
+    assert.deepEqual(error?.holds, isRefused ? [hold] : undefined, what);
+    const hasPayment = async () =>
+      JSON.stringify(await ok("GET /changes?limit=1000")).includes(`"pi_${round}_`);
+    assert.equal(await hasPayment(), isRefused, what);
+    await ok(forget, { ...subject, force: true });
+    assert.equal(await hasPayment(), false, what);
+    assert.equal((await send(forget, subject)).error, undefined, what);
+    outcomes.add(isRefused);
+  }
+  assert.equal(outcomes.size, 2);
+});
+
+test("the log refuses an erasure of a refused payment's id, whatever the front-end has checked", async (t) => {
+  const { ok, send, world } = await openShop(t);
+  const customer = "ann";
+  const { id: hold } = await ok("POST /holds", { name: "Song", quantity: 1, customer });
+  for (const reference of ["pi_1", "pi_2"])
+    await send(`POST /holds/${hold}/confirm`, { reference, ifExpired: "retake" });
+  const submit = world.market.submit.bind(world.market);
+  t.mock.method(world.market, "submit", (commands: readonly Uint8Array[]) =>
+    submit(
+      commands.map((bytes) => {
+        const command = decodeCommand(bytes);
+        const isErasure = command.kind === "forget-customer";
+        return isErasure ? encodeCommand({ ...command, ifFinished: { linkedOrders: [] } }) : bytes;
+      }),
+    ),
+  );
+  const { error } = await send(forget, { customer, force: true });
+  assert.partialDeepStrictEqual(error, { reason: "orders-unfinished", holds: [hold] });
+  assert.match(error.message, new RegExp(`refused for the hold ${hold}`));
+});
+
 test("a buyer's debt, an unstated payment and the cancellation of an unpaid order prevent no erasure", async (t) => {
   const { buy, ok, erase } = await openShop(t);
   const customer = "ann";

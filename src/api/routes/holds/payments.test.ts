@@ -134,7 +134,7 @@ describe("settling a payment for a hold", { concurrency: true }, () => {
     await repeatAll();
     await repeatAll();
     assert.deepEqual(await refunds(), ["pay-1:hold-changed", "pay-2:hold-changed", "pay-4:paid-twice"]);
-    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /customers/forget", { customer: "ann", force: true });
     await repeatAll();
     assert.deepEqual(await refunds(), [":hold-changed", ":hold-changed", ":paid-twice"]);
   });
