@@ -1918,7 +1918,7 @@ export const refusalDetails = {
   "hold-cannot-grow": { parsers: {secondsLeft: f.number}, required: ["secondsLeft"] },
   "hold-too-large": { parsers: {requested: f.number, available: f.number}, required: ["requested","available"] },
   "too-many-holds": { parsers: {}, required: [] },
-  "orders-unfinished": { parsers: {orders: f.each(f.nested(parseOrdersUnfinishedError_orders))}, required: ["orders"] },
+  "orders-unfinished": { parsers: {orders: f.each(f.nested(parseOrdersUnfinishedError_orders)), holds: f.each(f.text)}, required: ["orders","holds"] },
   "delivery-name-taken": { parsers: {delivery: f.text, units: f.number}, required: ["delivery","units"] },
   "import-in-progress": { parsers: {}, required: [] },
   "import-dropped": { parsers: {}, required: [] },
