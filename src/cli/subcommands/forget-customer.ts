@@ -74,7 +74,7 @@ export async function run(flags: Flags, [customer]: readonly string[]): Promise<
     const data: ErasureReply = await requestJsonAsOperator(
       flags.data,
       request,
-      `Run the command again to finish the erasure.${force ? "" : " To erase despite unshipped orders and unpaid refunds, add --force."}`,
+      `Run the command again to finish the erasure.${force ? "" : " To erase despite unshipped orders and refunds that may be unpaid, add --force."}`,
     );
     orders += data.orders;
     unshipped.push(...(data.unshipped ?? []));
